@@ -37,14 +37,15 @@ var rooms = map[string][]string{
 	// none.
 	"durable":  {},
 	"textfile": {},
+	"buffers":  {},
 
-	"shard":           {"shard/bcs", "shard/merkle", "shard/rs"},
+	"shard":           {"buffers", "shard/bcs", "shard/merkle", "shard/rs"},
 	"shard/merkle":    {"shard/bcs", "shard/processor"},
 	"shard/rs":        {"shard/processor"},
 	"shard/manifest":  {"shard", "shard/bcs"},
 	"shard/quilt":     {"shard", "shard/bcs"},
 	"shard/shardtest": {"shard", "shard/merkle", "shard/rs"},
-	"shard/store":     {"durable", "shard", "shard/bcs"},
+	"shard/store":     {"buffers", "durable", "shard", "shard/bcs"},
 
 	"committee/keyfile":           {"durable", "textfile"},
 	"committee":                   {"shard", "shard/bcs", "committee/bls"},
@@ -69,9 +70,9 @@ var rooms = map[string][]string{
 	"access/releases": {"access/policy", "access/request", "shard/bcs", "shard/merkle"},
 	"access/envelope": {"access/ibe", "access/policy", "access/request"},
 
-	"p2p":          {"durable", "textfile"},
+	"p2p":          {"buffers", "durable", "textfile"},
 	"p2p/wire":     {"shard", "shard/bcs", "shard/merkle", "committee", "committee/bls"},
-	"p2p/exchange": {"p2p", "p2p/tracing", "p2p/wire", "shard", "committee", "committee/bls"},
+	"p2p/exchange": {"buffers", "p2p", "p2p/tracing", "p2p/wire", "shard", "committee", "committee/bls"},
 	"p2p/links":    {},
 	"p2p/brake":    {},
 	"p2p/tracing":  {},
@@ -83,7 +84,7 @@ var rooms = map[string][]string{
 	"repair": {"shard", "shard/bcs", "committee"},
 
 	"node": {
-		"audit", "durable", "shard", "shard/merkle", "shard/store", "committee", "committee/bls", "committee/keyfile", "committee/ledger", "committee/comet",
+		"audit", "buffers", "durable", "shard", "shard/merkle", "shard/store", "committee", "committee/bls", "committee/keyfile", "committee/ledger", "committee/comet",
 		"committee/ledgerrpc", "committee/light", "p2p", "p2p/exchange", "repair",
 		"node/admin", "node/auditor", "node/custody", "node/gossip", "node/keyholder", "node/orders", "node/releaselog", "node/serving", "node/upkeep", "node/verdict",
 	},
@@ -120,7 +121,7 @@ var rooms = map[string][]string{
 	},
 	"node/verdict": {"durable", "shard", "shard/bcs", "committee", "committee/bls", "p2p", "p2p/wire", "p2p/exchange"},
 	"node/client": {
-		"durable", "node/card", "node/orders", "shard", "shard/manifest", "shard/quilt", "committee", "committee/bls", "committee/ledger", "committee/ledgerrpc", "committee/light",
+		"buffers", "durable", "node/card", "node/orders", "shard", "shard/manifest", "shard/quilt", "committee", "committee/bls", "committee/ledger", "committee/ledgerrpc", "committee/light",
 		"p2p", "p2p/tracing", "p2p/wire", "p2p/exchange",
 	},
 	"node/client/plain": {},
@@ -141,7 +142,7 @@ var rooms = map[string][]string{
 	},
 	"node/httpapi/openapi": {},
 	"node/httpapi/token":   {"durable", "textfile", "committee", "committee/ledger"},
-	"node/httpapi/spill":   {},
+	"node/httpapi/spill":   {"buffers"},
 	"node/httpapi/quota":   {},
 	"node/httpapi/upload":  {"durable", "node/httpapi/spill"},
 	"node/s3": {
