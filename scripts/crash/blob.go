@@ -16,6 +16,9 @@ const shards = 7 // all on one node
 // many slivers fit into a segment, and with the third, few do.
 var sizes = []int{2000, 60_000, 900_000}
 
+// isRarelyRead chooses slivers so that large blobs are written partly through the system's cache and partly past it.
+func isRarelyRead(a shard.Axis, i shard.SliverIndex) bool { return a != shard.Primary || i%4 != 0 }
+
 // blob is a blob as it is stored.
 type blob struct {
 	id    shard.BlobID

@@ -109,7 +109,7 @@ func (l *writerState) say(word string, n int) {
 
 // runWriter is the main function of a writer. It returns only if there is an error.
 func runWriter(ctx context.Context, o roundOrder, g blobMaker, list map[int]string) error {
-	s, err := store.Open(o.Dir, store.Config{Reserve: o.Reserve})
+	s, err := store.Open(o.Dir, store.Config{Reserve: o.Reserve, RarelyRead: isRarelyRead})
 	if errors.Is(err, store.ErrFull) {
 		fmt.Println("shut 0")
 		select {} // until it is killed

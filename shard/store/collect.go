@@ -132,7 +132,7 @@ func (s *Store) moveValues(ctx context.Context, victims []uint32, list []segment
 		}
 		var body []byte
 		if err == nil {
-			body, err = s.followRow(o.key, o.expect, nil)
+			body, err = s.followRow(o.key, o.expect, &readMode{})
 			if err != nil && !errors.Is(err, ErrCorrupt) {
 				return nil, err
 			}
@@ -152,7 +152,7 @@ func (s *Store) moveValues(ctx context.Context, victims []uint32, list []segment
 		if o.row != nil {
 			o.held.length = uint32(len(body) - sliverHeader)
 		}
-		entries, which = append(entries, segmentEntry{o.key, [][]byte{body}}), append(which, len(ops))
+		entries, which = append(entries, segmentEntry{key: o.key, parts: [][]byte{body}}), append(which, len(ops))
 		ops = append(ops, o)
 	}
 	if len(entries) > 0 {

@@ -42,6 +42,9 @@
 // smaller ones lie beside their keys. The row of metadata in a segment also has
 // form 2.
 //
+// Large slivers that readers rarely want go past the system's cache; see direct.go.
+// The files are the same either way.
+//
 // # Damage
 //
 // Open checks Badger's files before Badger opens them, and rewrites what Badger

@@ -8,7 +8,6 @@ import (
 )
 
 const (
-	pageSize = 4 << 10 // the page cache and direct reads work in pages
 	// directStep is how many bytes are read at a time; they need the same amount of
 	// memory.
 	directStep = 1 << 20

@@ -146,7 +146,7 @@ func (s *Store) scrubGroup(ctx context.Context, group []SliverID, out *Scrubbed,
 		return err
 	}
 	for _, id := range group {
-		var from freshRead
+		from := readMode{fresh: true}
 		row, sl, err := s.sliverRow(id, &from)
 		if errors.Is(err, ErrNotFound) {
 			continue // deleted since
@@ -198,7 +198,7 @@ func (s *Store) readMetadata(id shard.BlobID) (md *shard.Metadata, row []byte, e
 	if row, err = s.valueOf(key); err != nil {
 		return nil, row, err
 	}
-	body, err := s.followRow(key, row, new(freshRead))
+	body, err := s.followRow(key, row, &readMode{fresh: true})
 	if err != nil && !errors.Is(err, ErrCorrupt) {
 		return nil, row, err
 	}
@@ -215,7 +215,7 @@ func (s *Store) readMetadata(id shard.BlobID) (md *shard.Metadata, row []byte, e
 }
 
 // sliverRow reads a sliver from the disk, and its row.
-func (s *Store) sliverRow(id SliverID, from *freshRead) (row []byte, sl shard.Sliver, err error) {
+func (s *Store) sliverRow(id SliverID, from *readMode) (row []byte, sl shard.Sliver, err error) {
 	key := keyOfSliver(id.Blob, id.Shard, id.Axis)
 	if row, err = s.valueOf(key); err != nil {
 		return row, sl, err

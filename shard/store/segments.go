@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/floe-storage/floe/buffers"
 	"github.com/floe-storage/floe/durable"
 )
 
@@ -85,8 +86,9 @@ type segmentWriter struct {
 
 // segmentEntry is a value to append: parts, sealed under key.
 type segmentEntry struct {
-	key   []byte
-	parts [][]byte
+	key      []byte
+	parts    [][]byte
+	uncached bool // it is not worth room in the system's cache
 }
 
 func (g *segmentStore) path(number uint32) string {
@@ -126,25 +128,19 @@ func (g *segmentStore) append(entries []segmentEntry) (at []valuePointer, releas
 	defer l.mu.Unlock()
 	var pinned []uint32
 	release = func() { g.unpin(pinned) }
-	for _, e := range entries {
+	for len(entries) > 0 && err == nil {
 		if l.f == nil || l.size >= segmentSize {
 			if err = g.rotateSegment(l); err != nil {
 				break
 			}
 		}
-		g.pin(l.number)
-		pinned = append(pinned, l.number)
-		header, size := sealHeader(e.key, e.parts)
-		at = append(at, valuePointer{l.number, uint32(l.size), uint32(size)})
-		for _, p := range append([][]byte{header}, e.parts...) {
-			if err == nil {
-				_, err = l.f.Write(p)
-			}
+		var written []valuePointer
+		written, err = l.writeSome(entries)
+		for range written {
+			g.pin(l.number)
+			pinned = append(pinned, l.number)
 		}
-		if err != nil {
-			break
-		}
-		l.size += int64(size)
+		at, entries = append(at, written...), entries[len(written):]
 	}
 	if err == nil && l.f != nil {
 		err = l.f.Sync()
@@ -158,6 +154,31 @@ func (g *segmentStore) append(entries []segmentEntry) (at []valuePointer, releas
 	}
 	g.updateSize(l)
 	return at, release, nil
+}
+
+// writeSome writes the first entry, and as many of the next ones as fit into the segment and are cached like it.
+func (l *segmentWriter) writeSome(entries []segmentEntry) ([]valuePointer, error) {
+	var at []valuePointer
+	var parts [][]byte
+	end := l.size
+	for _, e := range entries {
+		if end >= segmentSize || e.uncached != entries[0].uncached {
+			break
+		}
+		header, size := sealHeader(e.key, e.parts)
+		at = append(at, valuePointer{l.number, uint32(end), uint32(size)})
+		parts = append(append(parts, header), e.parts...)
+		end += int64(size)
+	}
+	write := writeParts
+	if entries[0].uncached {
+		write = writePartsUncached
+	}
+	if err := write(l.f, l.size, parts); err != nil {
+		return nil, err
+	}
+	l.size = end
+	return at, nil
 }
 
 // lockWriter locks the first free lane, or waits for one.
@@ -265,15 +286,19 @@ func (g *segmentStore) holdsPointer(p valuePointer) bool {
 	return seg != nil && int64(p.offset)+int64(p.length) <= seg.size
 }
 
-// freshRead asks a read to return what is on the disk now, not what the system has
-// cached. The read sets disk if it succeeded in that.
-type freshRead struct{ disk bool }
+// readMode says how to read a value, and how it was read.
+type readMode struct {
+	fresh bool // return what is on the disk now, not what the system has cached
+	lend  bool // use memory that the caller recycles
+
+	disk bool   // a fresh read has really read the disk
+	lent []byte // the memory to recycle
+}
 
 // read returns the bytes at p. It returns errAway if there is no such segment,
 // [ErrCorrupt] if the disk does not have the bytes, and another error if the
-// process could not read. from is nil unless the bytes must come from the disk
-// itself.
-func (g *segmentStore) read(p valuePointer, from *freshRead) ([]byte, error) {
+// process could not read.
+func (g *segmentStore) read(p valuePointer, mode *readMode) ([]byte, error) {
 	f, err := os.Open(g.path(p.segment))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, errAway
@@ -290,9 +315,15 @@ func (g *segmentStore) read(p valuePointer, from *freshRead) ([]byte, error) {
 	if int64(p.offset)+int64(p.length) > info.Size() {
 		return nil, fmt.Errorf("%w: segment %d has %d bytes, value ends at %d", ErrCorrupt, p.segment, info.Size(), int64(p.offset)+int64(p.length))
 	}
-	b := make([]byte, p.length)
-	if from != nil {
-		from.disk, err = readFresh(f, b, int64(p.offset))
+	var b []byte
+	if mode.lend {
+		b = buffers.Take(int(p.length))
+		mode.lent = b
+	} else {
+		b = make([]byte, p.length)
+	}
+	if mode.fresh {
+		mode.disk, err = readFresh(f, b, int64(p.offset))
 	} else {
 		_, err = f.ReadAt(b, int64(p.offset))
 	}

@@ -23,7 +23,7 @@ func TestSharedAppends(t *testing.T) {
 	}
 	const callers = 5
 	value := func(caller, i int) segmentEntry {
-		return segmentEntry{fmt.Appendf(nil, "key %d", caller), [][]byte{fmt.Appendf(nil, "value %d of %d", i, caller)}}
+		return segmentEntry{key: fmt.Appendf(nil, "key %d", caller), parts: [][]byte{fmt.Appendf(nil, "value %d of %d", i, caller)}}
 	}
 	outcomes := make(chan outcome, callers+1)
 	call := func(caller int) {
@@ -41,7 +41,7 @@ func TestSharedAppends(t *testing.T) {
 		}
 		for i, p := range o.at {
 			e := value(o.caller, i)
-			got, err := g.read(p, nil)
+			got, err := g.read(p, &readMode{})
 			if want := seal(e.key, e.parts...); err != nil || !bytes.Equal(got, want) {
 				t.Errorf("caller %d, value %d: got %q, %v, want %q", o.caller, i, got, err, want)
 			}

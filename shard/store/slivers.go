@@ -9,6 +9,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/floe-storage/floe/buffers"
 	"github.com/floe-storage/floe/shard"
 )
 
@@ -41,7 +42,7 @@ func (s *Store) PutBlob(ctx context.Context, id shard.BlobID, md *shard.Metadata
 		if err != nil {
 			return fmt.Errorf("put metadata of blob %v: %w", id, err)
 		}
-		p.addValue(writeOp{key: keyOfMetadata(id)}, body)
+		p.addValue(writeOp{key: keyOfMetadata(id)}, segmentEntry{parts: [][]byte{body}})
 	}
 	for i := range items {
 		it := &items[i]
@@ -54,7 +55,7 @@ func (s *Store) PutBlob(ctx context.Context, id shard.BlobID, md *shard.Metadata
 		header = binary.LittleEndian.AppendUint16(header, uint16(sl.Index))
 		p.addValue(writeOp{
 			key: keyOfSliver(id, it.Shard, sl.Axis), row: keyOfHolding(id, it.Shard, sl.Axis), held: holdingRow{length: uint32(len(sl.Data))},
-		}, header, sl.Data)
+		}, segmentEntry{parts: [][]byte{header, sl.Data}, uncached: s.cfg.RarelyRead != nil && s.cfg.RarelyRead(sl.Axis, sl.Index)})
 	}
 	if err := s.writeBlob(ctx, &p); err != nil {
 		return fmt.Errorf("put blob %v: %w", id, err)
@@ -69,12 +70,13 @@ type blobWrite struct {
 	which []int // the index in ops of each entry in large
 }
 
-// addValue adds a value. Its last part says whether it is large.
-func (p *blobWrite) addValue(o writeOp, parts ...[]byte) {
-	if len(parts[len(parts)-1]) < segmentThreshold {
-		o.value = seal(o.key, parts...)
+// addValue adds a value under the key of o. Its last part says whether it is large.
+func (p *blobWrite) addValue(o writeOp, value segmentEntry) {
+	value.key = o.key
+	if len(value.parts[len(value.parts)-1]) < segmentThreshold {
+		o.value = seal(o.key, value.parts...)
 	} else {
-		p.large, p.which = append(p.large, segmentEntry{o.key, parts}), append(p.which, len(p.ops))
+		p.large, p.which = append(p.large, value), append(p.which, len(p.ops))
 	}
 	p.ops = append(p.ops, o)
 }
@@ -98,21 +100,34 @@ func (s *Store) writeBlob(ctx context.Context, p *blobWrite) error {
 // the disk returns something other than what was stored: then delete the sliver and
 // repair it.
 func (s *Store) Sliver(id shard.BlobID, sh shard.Index, a shard.Axis) (shard.Sliver, error) {
+	return s.findSliver(SliverID{id, sh, a}, &readMode{})
+}
+
+// LendSliver is like [Store.Sliver], but reuses memory. The data is valid until the
+// caller calls giveBack, which it may do once, also after an error.
+func (s *Store) LendSliver(id shard.BlobID, sh shard.Index, a shard.Axis) (_ shard.Sliver, giveBack func(), _ error) {
+	mode := &readMode{lend: true}
+	sliver, err := s.findSliver(SliverID{id, sh, a}, mode)
+	return sliver, func() { buffers.Recycle(mode.lent) }, err
+}
+
+// findSliver reads a sliver's row, and then the sliver.
+func (s *Store) findSliver(id SliverID, mode *readMode) (shard.Sliver, error) {
 	if err := s.beginCall(); err != nil {
 		return shard.Sliver{}, err
 	}
 	defer s.calls.Done()
-	row, err := s.rowOf(SliverID{id, sh, a})
+	row, err := s.rowOf(id)
 	if err != nil {
-		return shard.Sliver{}, fmt.Errorf("get %v sliver of blob %v on shard %d: %w", a, id, sh, err)
+		return shard.Sliver{}, fmt.Errorf("get %v sliver of blob %v on shard %d: %w", id.Axis, id.Blob, id.Shard, err)
 	}
-	return s.readSliver(SliverID{id, sh, a}, row, nil)
+	return s.readSliver(id, row, mode)
 }
 
-// readSliver reads the sliver with the given row; segmentStore.read explains from.
-func (s *Store) readSliver(id SliverID, row []byte, from *freshRead) (shard.Sliver, error) {
+// readSliver reads the sliver with the given row.
+func (s *Store) readSliver(id SliverID, row []byte, mode *readMode) (shard.Sliver, error) {
 	a := id.Axis
-	body, err := s.followRow(keyOfSliver(id.Blob, id.Shard, a), row, from)
+	body, err := s.followRow(keyOfSliver(id.Blob, id.Shard, a), row, mode)
 	if err == nil && len(body) < sliverHeader {
 		err = fmt.Errorf("%w: %w", ErrCorrupt, errSealShort)
 	}
@@ -221,12 +236,11 @@ func (s *Store) readValue(key []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.followRow(key, value, nil)
+	return s.followRow(key, value, &readMode{})
 }
 
-// followRow returns the unsealed value of a key, given its row in Badger;
-// segmentStore.read explains from.
-func (s *Store) followRow(key, value []byte, from *freshRead) ([]byte, error) {
+// followRow returns the unsealed value of a key, given its row in Badger.
+func (s *Store) followRow(key, value []byte, mode *readMode) ([]byte, error) {
 	for {
 		at, away, err := unsealPointer(key, value)
 		if err != nil {
@@ -235,7 +249,7 @@ func (s *Store) followRow(key, value []byte, from *freshRead) ([]byte, error) {
 		if !away {
 			break
 		}
-		far, err := s.segments.read(at, from)
+		far, err := s.segments.read(at, mode)
 		if errors.Is(err, errAway) {
 			// The value may have been moved since the row was read; then the row has
 			// changed.

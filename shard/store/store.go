@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/floe-storage/floe/shard"
 )
 
 var (
@@ -50,6 +52,9 @@ type Config struct {
 	// rows away. In return, Badger does not check 40 times a second whether there is
 	// something to compact.
 	Brief bool
+	// RarelyRead reports whether readers rarely ask for a sliver. If such slivers are large,
+	// the store writes them past the system's cache. Nil means that all go through the cache.
+	RarelyRead func(a shard.Axis, i shard.SliverIndex) bool
 	// Logger receives what an operator should know. Nil discards it.
 	Logger *slog.Logger
 }

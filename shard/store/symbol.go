@@ -35,7 +35,7 @@ func (s *Store) Symbol(id shard.BlobID, sh shard.Index, a shard.Axis, symbol sha
 			return part, err
 		}
 	}
-	whole, err := s.readSliver(sliver, row, nil) // it is short, or was moved since the row was read
+	whole, err := s.readSliver(sliver, row, &readMode{}) // it is short, or was moved since the row was read
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (s *Store) Symbol(id shard.BlobID, sh shard.Index, a shard.Axis, symbol sha
 // readSymbol reads a symbol of the sliver at p, or returns nil if the sliver is too short for it.
 func (g *segmentStore) readSymbol(p valuePointer, symbol int) ([]byte, error) {
 	const before = sealLen + sliverHeader
-	header, err := g.read(valuePointer{p.segment, p.offset, min(p.length, before)}, nil)
+	header, err := g.read(valuePointer{p.segment, p.offset, min(p.length, before)}, &readMode{})
 	if err != nil {
 		return nil, err
 	}
@@ -61,5 +61,5 @@ func (g *segmentStore) readSymbol(p valuePointer, symbol int) ([]byte, error) {
 	if size == 0 || from+size > int(p.length) {
 		return nil, nil
 	}
-	return g.read(valuePointer{p.segment, p.offset + uint32(from), uint32(size)}, nil) //nolint:gosec // within the sliver
+	return g.read(valuePointer{p.segment, p.offset + uint32(from), uint32(size)}, &readMode{}) //nolint:gosec // within the sliver
 }
