@@ -3,6 +3,7 @@ package shard
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/floe-storage/floe/shard/rs"
 )
@@ -65,6 +66,48 @@ func Decode(p Params, md *Metadata, slivers []Sliver, c Check) ([]byte, error) {
 		return nil, err
 	}
 	return blob, nil
+}
+
+// DecodePieces is like Decode, but returns the blob in pieces that follow each other.
+// If the slivers include all rows of the blob itself, the pieces are their data, and
+// nothing is copied.
+func DecodePieces(p Params, md *Metadata, slivers []Sliver, c Check) ([][]byte, error) {
+	g, err := gridOf(p, md)
+	if err != nil {
+		return nil, err
+	}
+	if rows := g.ownRows(slivers); rows != nil && c < CheckStrict { // verified rows need no other check
+		var pieces [][]byte
+		for left := md.Size; left > 0; rows = rows[1:] {
+			size := min(left, uint64(len(rows[0])))
+			pieces, left = append(pieces, rows[0][:size]), left-size
+		}
+		return pieces, nil
+	}
+	blob, err := Decode(p, md, slivers, c)
+	if err != nil {
+		return nil, err
+	}
+	return [][]byte{blob}, nil
+}
+
+// ownRows returns the data of primary slivers 0 … Rows-1. It returns nil if one of them
+// is missing, or if any sliver has the wrong shape.
+func (g *grid) ownRows(slivers []Sliver) [][]byte {
+	rows := make([][]byte, g.Rows())
+	for i := range slivers {
+		s := &slivers[i]
+		if g.checkShape(s) != nil {
+			return nil
+		}
+		if s.Axis == Primary && int(s.Index) < len(rows) {
+			rows[s.Index] = s.Data
+		}
+	}
+	if slices.ContainsFunc(rows, func(row []byte) bool { return row == nil }) {
+		return nil
+	}
+	return rows
 }
 
 // chooseSlivers returns the slivers to decode from: distinct slivers of one axis,

@@ -308,3 +308,39 @@ func TestEncodeOwnership(t *testing.T) {
 		t.Error("a blob that is too large: no error")
 	}
 }
+
+// DecodePieces agrees with Decode for any slivers, also of a blob that was encoded wrongly.
+func TestDecodePieces(t *testing.T) {
+	t.Parallel()
+	p := shardtest.MustParams(10)
+	for _, size := range []int{0, 1, 14, 15, 56, 57, 5000} {
+		blob := shardtest.Blob("pieces", size)
+		for _, wrong := range []bool{false, true} {
+			md, pairs, err := shard.Encode(p, blob)
+			if wrong {
+				md, pairs, err = shardtest.ReplaceSliver(p, blob, shard.Primary, 1)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			rows := ofAxis(pairs, shard.Primary)
+			cut := slices.Clone(rows[:4])
+			cut[3].Data = cut[3].Data[1:]
+			for name, slivers := range map[string][]shard.Sliver{
+				"own rows": {rows[3], rows[1], rows[0], rows[2]}, "other rows": rows[2:6], "too few": rows[:3],
+				"a short row": cut, "columns": ofAxis(pairs, shard.Secondary),
+			} {
+				for check := range shard.CheckStrict + 2 {
+					want, wantErr := shard.Decode(p, md, slivers, check)
+					pieces, err := shard.DecodePieces(p, md, slivers, check)
+					if !bytes.Equal(slices.Concat(pieces...), want) || (err == nil) != (wantErr == nil) {
+						t.Errorf("%d bytes, %s, check %d: got other bytes than Decode, or %v for %v", size, name, check, err, wantErr)
+					}
+					if name == "own rows" && check == shard.CheckDefault && size > 0 && &pieces[0][0] != &rows[0].Data[0] {
+						t.Errorf("%d bytes: the rows were copied", size)
+					}
+				}
+			}
+		}
+	}
+}

@@ -132,6 +132,7 @@ type sliverExpander struct {
 	work           rs.Work
 	hasher         leafHasher
 	hashes         []Hash
+	pieces         *merkle.Pieces // of one large sliver
 }
 
 func (g *grid) newExpander(a Axis) *sliverExpander { return &sliverExpander{grid: g, axis: a} }
@@ -208,4 +209,48 @@ func (x *sliverExpander) releaseSlivers() {
 func (x *sliverExpander) sliverRoot(j int) Hash {
 	var h merkle.Hasher
 	return h.Root(x.leafHashes(j))
+}
+
+// rootInPieces returns the root of one sliver with large symbols. It expands a piece of every symbol at a
+// time, so that the parity is still in the core's own cache when it is hashed.
+func (x *sliverExpander) rootInPieces(sliver []byte) (Hash, error) {
+	if x.pieces == nil {
+		x.pieces = merkle.NewPieces(x.n)
+	}
+	x.hashes = resize(x.hashes, x.n)
+	k, ss := x.SourceSymbols(x.axis), x.symbolSize
+	step := pieceSize(x.n)
+	for off := 0; off < ss; off += step {
+		size := min(step, ss-off)
+		x.cells = x.cells[:0]
+		for i := range k {
+			x.cells = append(x.cells, sliver[i*ss+off:][:size])
+		}
+		x.cells = append(x.cells, x.buffer.take(x.n-k, size)...)
+		if err := x.inPlace.expandSymbols(x.codes[x.axis], x.cells[:k], x.cells[k:], &x.work); err != nil {
+			return Hash{}, err
+		}
+		if off+size < ss {
+			x.pieces.Write(0, off, x.cells)
+		} else {
+			x.pieces.Finish(x.hashes, 0, off, x.cells)
+		}
+	}
+	var h merkle.Hasher
+	return h.Root(x.hashes), nil
+}
+
+// rootsOf appends the roots of slivers of the right size to roots.
+func (x *sliverExpander) rootsOf(roots []Hash, slivers [][]byte) ([]Hash, error) {
+	if len(slivers) == 1 && x.symbolSize >= inPlaceSize {
+		root, err := x.rootInPieces(slivers[0])
+		return append(roots, root), err
+	}
+	if err := x.expand(slivers); err != nil {
+		return nil, err
+	}
+	for j := range slivers {
+		roots = append(roots, x.sliverRoot(j))
+	}
+	return roots, nil
 }

@@ -16,6 +16,13 @@ const batchSize = 1 << 20
 // code no longer matters.
 const laneSize = 8 << 10
 
+const (
+	// symbolWork is what a symbol costs besides its bytes, counted in bytes: its share of a tree.
+	symbolWork = 128
+	// oneCoreWork is up to how many bytes one core is done before it could wake another.
+	oneCoreWork = 32 << 10
+)
+
 // grid holds the shape of a blob's matrix and the codes that expand it.
 type grid struct {
 	Params
@@ -48,9 +55,13 @@ func gridOf(p Params, md *Metadata) (*grid, error) {
 }
 
 // symbolsPerBatch returns how many of total symbols to put side by side. The result
-// is small enough that all n lanes fit a core's cache and that every core has work.
+// is small enough that all n lanes fit a core's cache and that every core has work,
+// unless there is very little.
 func (g *grid) symbolsPerBatch(total int) int {
 	workers := runtime.GOMAXPROCS(0)
+	if total*g.n*(g.symbolSize+symbolWork) < oneCoreWork {
+		workers = 1
+	}
 	size := min(laneSize, max(batchSize/g.n, 256))
 	return max(1, min(size/g.symbolSize, (total+workers-1)/workers))
 }

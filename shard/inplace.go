@@ -75,6 +75,9 @@ const (
 	pieceSymbols = 64
 )
 
+// pieceSize returns how many bytes of each of so many symbols a worker expands at a time.
+func pieceSize(symbols int) int { return max(pieceBytes/symbols, 4*merkle.Align) &^ (merkle.Align - 1) }
+
 // expandInPieces expands count columns, hashes their cells to leaves and copies them to the slivers
 // that hold them. It works on a piece of every symbol at a time.
 func (e *matrixEncoder) expandInPieces(w *colWorker, leaves []Hash, first, count int) error {
@@ -86,7 +89,7 @@ func (e *matrixEncoder) expandInPieces(w *colWorker, leaves []Hash, first, count
 	for i := 0; i < count; i += together {
 		columns := min(together, count-i)
 		w.column = resize(w.column, e.n*columns)
-		size := max(pieceBytes/len(w.column), 4*merkle.Align) &^ (merkle.Align - 1)
+		size := pieceSize(len(w.column))
 		for off := 0; off < e.symbolSize; off += size {
 			if err := e.expandPiece(w, first+i, columns, off, min(size, e.symbolSize-off)); err != nil {
 				return err

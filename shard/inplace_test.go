@@ -1,6 +1,7 @@
 package shard_test
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
@@ -41,6 +42,30 @@ func TestSliversOfLargeSymbols(t *testing.T) {
 						}
 					}
 				})
+			}
+		}
+	}
+}
+
+// Slivers with large symbols are verified in pieces. A wrong byte in any of them is found.
+func TestVerifyInPieces(t *testing.T) {
+	t.Parallel()
+	const symbolSize = 20002 // three pieces with 31 shards
+	p := shardtest.MustParams(31)
+	md, pairs, err := shard.Encode(p, shardtest.Blob("pieces", p.Rows()*p.Cols()*symbolSize))
+	if err != nil {
+		t.Fatal(err)
+	}
+	check := shard.NewVerifier(p)
+	for _, s := range []shard.Sliver{pairs[20].Primary, pairs[20].Secondary} {
+		for _, at := range []int{0, symbolSize / 2, symbolSize - 1, len(s.Data) - 1} {
+			s.Data[at]++
+			if err := check.Verify(md, []shard.Sliver{s})[0]; !errors.Is(err, shard.ErrMismatch) {
+				t.Errorf("%v with a wrong byte at %d: got %v", &s, at, err)
+			}
+			s.Data[at]--
+			if err := check.Verify(md, []shard.Sliver{s})[0]; err != nil {
+				t.Errorf("%v after a wrong one: %v", &s, err)
 			}
 		}
 	}

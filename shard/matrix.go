@@ -3,7 +3,9 @@ package shard
 import (
 	"errors"
 	"fmt"
+	"slices"
 
+	"github.com/floe-storage/floe/buffers"
 	"github.com/floe-storage/floe/shard/rs"
 )
 
@@ -14,6 +16,8 @@ type storedMatrix struct {
 	blob  matrixPart // Rows×Cols symbols, row by row, zero beyond the blob
 	below matrixPart // primary slivers Rows … n-1; absent if the caller needs no slivers
 	right matrixPart // secondary slivers Cols … n-1
+
+	recycle bool // close offers the memory for reuse
 }
 
 // matrixPart is a part of the matrix, in memory or in a file. The zero value is absent.
@@ -27,10 +31,10 @@ func matrixSize(p Params, symbolSize int) int64 {
 	return int64(p.n*p.Cols()+p.Faulty()*p.Rows()) * int64(symbolSize)
 }
 
-// newStoredMatrix makes a matrix of zeros, in memory or in temporary files. If keep is false, it has
-// no room for the rows below the blob.
-func newStoredMatrix(g *grid, dir string, held, keep bool) (*storedMatrix, error) {
-	m := &storedMatrix{grid: g}
+// newStoredMatrix makes a matrix in temporary files, or in memory with arbitrary contents. If keep is
+// false, it has no room for the rows below the blob.
+func newStoredMatrix(g *grid, cfg StreamConfig, held, keep bool) (*storedMatrix, error) {
+	m := &storedMatrix{grid: g, recycle: cfg.Recycle}
 	symbols := []int{g.Rows() * g.Cols(), g.Faulty() * g.Rows(), (g.n - g.Rows()) * g.Cols()}
 	for i, part := range []*matrixPart{&m.blob, &m.right, &m.below} {
 		size := int64(symbols[i]) * int64(g.symbolSize)
@@ -38,11 +42,11 @@ func newStoredMatrix(g *grid, dir string, held, keep bool) (*storedMatrix, error
 			break
 		}
 		if held {
-			part.memory = make([]byte, size)
+			part.memory = buffers.Take(int(size))
 			continue
 		}
 		var err error
-		if part.file, err = newTempFile(dir, size); err != nil {
+		if part.file, err = newTempFile(cfg.TempDir, size); err != nil {
 			return nil, errors.Join(err, m.close())
 		}
 	}
@@ -53,7 +57,24 @@ func (m *storedMatrix) close() error {
 	if m == nil {
 		return nil
 	}
+	if m.recycle {
+		for _, part := range []*matrixPart{&m.blob, &m.right, &m.below} {
+			buffers.Recycle(part.memory)
+			part.memory = nil
+		}
+	}
 	return errors.Join(m.blob.file.Close(), m.right.file.Close(), m.below.file.Close())
+}
+
+// clearRowsFrom sets rows first … Rows-1 to zero. New files have only zeros already.
+func (m *storedMatrix) clearRowsFrom(first int) {
+	if m.blob.file != nil {
+		return
+	}
+	clear(m.blob.memory[first*m.Cols()*m.symbolSize:])
+	for column := range slices.Chunk(m.right.memory, m.Rows()*m.symbolSize) {
+		clear(column[first*m.symbolSize:])
+	}
 }
 
 // isAbsent reports whether nobody needs this part.

@@ -20,6 +20,9 @@ type StreamConfig struct {
 	// Close. They hold the blob and its slivers, which otherwise go to files. Nil
 	// means no.
 	Hold func(bytes int64) bool
+	// Recycle lets other blobs reuse that memory after Close. Then nobody may use a
+	// sliver in an array of the Encoder after Close.
+	Recycle bool
 	// Stop is called regularly. If it returns an error, the work ends with that
 	// error. Many goroutines may call it at once. Nil means that the work always
 	// runs to its end.

@@ -52,7 +52,7 @@ func newStreamEncoder(p Params, size uint64, symbolSize int, cfg StreamConfig, k
 	s.blank = int((size + row - 1) / row)
 	s.hashing = make([]stripeHasher, len(c.workers))
 	held := keep && cfg.Hold != nil && cfg.Hold(matrixSize(p, symbolSize))
-	s.matrix, err = newStoredMatrix(s.grid, cfg.TempDir, held, keep)
+	s.matrix, err = newStoredMatrix(s.grid, cfg, held, keep)
 	return s, err
 }
 
@@ -126,7 +126,8 @@ func (s *streamEncoder) readRows(r io.Reader) error {
 			return err
 		}
 	}
-	return nil // rows that are all padding stay zero
+	s.matrix.clearRowsFrom(s.blank) // they are all padding
+	return nil
 }
 
 // encodeRows computes the cells right of count rows of the blob, starting at row first. run has the

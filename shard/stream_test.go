@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime/debug"
 	"sync"
 	"testing"
 	"testing/iotest"
@@ -213,5 +214,21 @@ func TestEncoderErrors(t *testing.T) {
 	cfg := shard.StreamConfig{TempDir: t.TempDir() + "/missing", Memory: littleMemory}
 	if _, err := shard.NewEncoder(p, bytes.NewReader(make([]byte, 9)), 9, cfg); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("no directory: got %v", err)
+	}
+}
+
+// An encoder that reuses memory shows nothing of the blob that was there before.
+func TestEncoderWithRecycledMemory(t *testing.T) { //nolint:paralleltest // it stops garbage collection
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // or the memory would be freed
+	p := shardtest.MustParams(400)
+	cfg := shard.StreamConfig{Memory: littleMemory, Hold: func(int64) bool { return true }, Recycle: true}
+	full := p.Rows() * p.Cols() * 2
+	for _, size := range []int{full, full / 2} { // both have symbols of two bytes
+		blob := shardtest.Blob("recycled", size)
+		md, pairs, err := shard.Encode(p, blob)
+		if err != nil {
+			t.Fatal(err)
+		}
+		testEncoder(t, p, blob, md, pairs, cfg)
 	}
 }

@@ -19,7 +19,7 @@ func VerifySlivers(p Params, md *Metadata, slivers []Sliver) []error {
 
 // Verifier verifies slivers of many blobs in a row and reuses its memory. It
 // belongs to one goroutine at a time, but uses all cores itself. Per core, it holds
-// some MiB or the parity of one sliver, whichever is more.
+// some MiB.
 type Verifier struct {
 	params  Params
 	grid    *grid                // of the last blob; nil before the first
@@ -102,19 +102,20 @@ func (v *Verifier) verifyHashes(md *Metadata, a Axis, slivers []Sliver, which []
 			v.workers[worker][a] = x
 		}
 		defer x.releaseSlivers()
-		batch := make([][]byte, 0, size)
+		batch, roots := make([][]byte, 0, size), make([]Hash, 0, size)
 		for t, ok := next(); ok; t, ok = next() {
 			part := which[t*size : min((t+1)*size, len(which))]
 			batch = batch[:0]
 			for _, i := range part {
 				batch = append(batch, slivers[i].Data)
 			}
-			err := x.expand(batch)
+			var err error
+			roots, err = x.rootsOf(roots[:0], batch)
 			for j, i := range part {
 				switch {
 				case err != nil:
 					errs[i] = err
-				case x.sliverRoot(j) != md.Hash(a, slivers[i].Index):
+				case roots[j] != md.Hash(a, slivers[i].Index):
 					errs[i] = newInvalidError(ErrMismatch, "%v", &slivers[i])
 				}
 			}

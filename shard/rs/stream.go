@@ -1,9 +1,12 @@
 package rs
 
-import "unsafe"
+import (
+	"runtime"
+	"unsafe"
+)
 
-// canStream says that the machine has code for copies that bypass the caches.
-var canStream = machine == byMatrices || hasBlocks
+// canStream says that the machine has code for copies that bypass the caches. It needs AVX2.
+var canStream = runtime.GOARCH == "amd64" && machine != byLibrary
 
 // StreamCopy copies src to dst, which has the same length. Where the machine can,
 // it bypasses the caches: use it for large data that nobody reads soon. Call
