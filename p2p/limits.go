@@ -187,7 +187,7 @@ func (h *Host) libp2pOptions(addrs parsedAddrs) ([]libp2p.Option, error) {
 	opts := []libp2p.Option{
 		libp2p.Identity(key),
 		libp2p.NoListenAddrs, // Host.start listens, so that it gets the error of each address
-		libp2p.DefaultSecurity,
+		securityOptions(),
 		libp2p.DefaultMuxers,
 		libp2p.Transport(libp2pquic.NewTransport),
 		libp2p.UserAgent(h.cfg.Agent),
