@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/floe-storage/floe/buffers"
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/committee/comet"
 	"github.com/floe-storage/floe/committee/ledger"
@@ -144,13 +145,20 @@ func Open(ctx context.Context, cfg Config, host *p2p.Host) (n *Node, err error) 
 		return n, fmt.Errorf("node: the host is peer %v, the keys in %s are of %v", host.ID(), cfg.Dir, n.keys.Identity.ID())
 	}
 	n.disk = &diskLimit{dir: cfg.Dir, most: cfg.Disk}
-	if n.store, err = openStore(ctx, filepath.Join(cfg.Dir, StoreDir), store.Config{Free: n.disk.freeBytes, Brief: cfg.Brief, Logger: cfg.Logger}); err != nil {
+	storing := store.Config{Free: n.disk.freeBytes, Brief: cfg.Brief, RarelyRead: n.isRarelyRead, Logger: cfg.Logger}
+	if n.store, err = openStore(ctx, filepath.Join(cfg.Dir, StoreDir), storing); err != nil {
 		return n, err
 	}
 	if err := n.openChain(ctx, g, n.addKnownPeers(g, cfg.Bootstrap)); err != nil {
 		return n, err
 	}
 	return n, n.start(ctx)
+}
+
+// isRarelyRead reports whether a sliver is not a row of the blob itself. Readers ask for such slivers only when nodes
+// fail, or for files of a quilt.
+func (n *Node) isRarelyRead(a shard.Axis, i shard.SliverIndex) bool {
+	return a != shard.Primary || int(i) >= n.params.Rows()
 }
 
 // openStore opens the store in dir. If the store is damaged, openStore sets it aside and opens an empty one, because
@@ -346,7 +354,7 @@ func (n *Node) newHandler() exchange.Handler {
 	n.serving = serving.New(serving.Config{
 		Self: n.id, Params: n.params, Chain: n.chain, Custody: n.custody, Store: n.store, Signer: n.keys.blsSecretFor,
 		Behind: n.comet.Behind, Lost: n.repairer.Enqueue, Stored: n.gossip.Stored, Confirmed: n.repairer.Confirmed,
-		Rebuilding: n.auditor.Rebuilding, Sent: n.auditor.Sent, Logger: n.log,
+		Rebuilding: n.auditor.Rebuilding, Sent: n.auditor.Sent, Recycle: buffers.Recycle, Logger: n.log,
 	})
 	if n.cfg.Answers != nil {
 		return n.cfg.Answers(n.serving)

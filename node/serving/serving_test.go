@@ -457,3 +457,28 @@ func TestLacking(t *testing.T) {
 	}
 	wants(t, "a deleted blob's sliver", sliver(ours), wire.CodeNotFound)
 }
+
+// The handler recycles each sliver once, and only when it no longer needs it.
+func TestUploadRecycles(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, store.Config{})
+	recycled := 0
+	f.handler.cfg.Recycle = func(data []byte) { clear(data); recycled++ }
+	b := f.Blob("recycled", 100_000)
+	p := f.Register(b, false, 1)
+	for round := 1; round <= 2; round++ { // the second time, the node has them already
+		slivers := f.Own(b)
+		for i := range slivers {
+			slivers[i].Data = slices.Clone(slivers[i].Data)
+		}
+		if _, err := f.upload(b, p, slivers...); err != nil || recycled != round*len(slivers) {
+			t.Fatalf("round %d: %d slivers of %d were recycled, %v", round, recycled, len(slivers), err)
+		}
+	}
+	for _, want := range f.Own(b) {
+		got, err := f.handler.Sliver(t.Context(), p2p.PeerID{}, b.ID, exchange.SliverID{Axis: want.Axis, Index: want.Index}, func(int) error { return nil })
+		if err != nil || !slices.Equal(got.Data, want.Data) {
+			t.Errorf("%v: got other bytes, or %v", &want, err)
+		}
+	}
+}

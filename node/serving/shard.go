@@ -36,7 +36,7 @@ func (h *Handler) SyncShard(ctx context.Context, from p2p.PeerID, at shard.Index
 			}
 			next = after
 			for _, id := range found {
-				s, err := h.readSliver(ctx, id.Blob, at, id.Axis, reserve)
+				s, _, err := h.readSliver(ctx, id.Blob, at, id.Axis, reserve)
 				if errors.Is(err, store.ErrNotFound) {
 					continue // it was just removed
 				}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/floe-storage/floe/buffers"
 	"github.com/floe-storage/floe/p2p"
 	"github.com/floe-storage/floe/p2p/wire"
 )
@@ -88,23 +89,27 @@ func (k *conn) read(m wire.Message) error {
 	return err
 }
 
-// readBody reads size bytes into a new slice.
+// readBody reads size bytes into a slice that belongs to the caller, who may recycle it.
 func (k *conn) readBody(size int) ([]byte, error) {
 	if err := k.s.SetReadDeadline(k.pace.deadline(size)); err != nil {
 		return nil, err
 	}
-	body := make([]byte, 0, min(size, growStep))
-	for len(body) < size {
-		if len(body) == cap(body) {
-			body = append(make([]byte, 0, min(size, 4*cap(body))), body...)
-		}
-		n, err := io.ReadFull(k.r, body[len(body):cap(body)])
-		body = body[:len(body)+n]
-		if err != nil {
+	body, ok := buffers.TakeRecycled(size)
+	if !ok {
+		body = buffers.Take(min(size, growStep))
+	}
+	for read := 0; ; {
+		if _, err := io.ReadFull(k.r, body[read:]); err != nil {
 			return nil, noEOF(err)
 		}
+		if read = len(body); read == size {
+			return body, k.s.SetReadDeadline(time.Time{})
+		}
+		larger := buffers.Take(min(size, 4*read))
+		copy(larger, body)
+		buffers.Recycle(body)
+		body = larger
 	}
-	return body, k.s.SetReadDeadline(time.Time{})
 }
 
 func (k *conn) write(m wire.Message) error {

@@ -53,6 +53,13 @@ type Handler interface {
 	SyncShard(ctx context.Context, from p2p.PeerID, at shard.Index, first shard.BlobID, reserve Reserve) iter.Seq2[ShardSliver, error]
 }
 
+// SliverLender is a [Handler] that reuses the memory of the slivers that it sends.
+type SliverLender interface {
+	// LendSliver is called instead of Handler.Sliver. The server calls giveBack once when it no longer needs
+	// the data, also after an error.
+	LendSliver(ctx context.Context, from p2p.PeerID, blob shard.BlobID, id SliverID, reserve Reserve) (s shard.Sliver, giveBack func(), err error)
+}
+
 // Reserve reserves memory for one sliver and releases the memory for the previous one. An error says that
 // there is not enough memory: the handler must read nothing and return the error.
 type Reserve func(bytes int) error

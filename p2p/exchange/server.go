@@ -333,26 +333,39 @@ func (c *servedCall) serveSlivers(ctx context.Context, r *wire.Slivers) error {
 		return err
 	}
 	for _, id := range r.IDs {
-		var (
-			s   shard.Sliver
-			err error
-		)
-		if int(id.Index) >= c.server.cfg.Params.Shards() {
-			err = wire.Errorf(wire.CodeInvalid, "no sliver %d", id.Index)
-		} else if s, err = c.server.handler.Sliver(ctx, c.from, r.Blob, id, c.reserveSliver); err == nil {
-			if want := c.server.cfg.Params.SliverSize(id.Axis, s.SymbolSize); len(s.Data) != want || s.Axis != id.Axis || s.Index != id.Index {
-				err = fmt.Errorf("exchange: handler gave %v of %d bytes for %v %d of %d", &s, len(s.Data), id.Axis, id.Index, want)
-			}
-		}
-		if err == nil {
-			c.server.lane.recordServed(len(s.Data), time.Now())
-		}
-		if err := c.writeSliver(s, err); err != nil {
+		if err := c.serveSliver(ctx, r.Blob, id); err != nil {
 			return err
 		}
-		c.releaseBytes()
 	}
 	return c.flush()
+}
+
+// serveSliver writes a sliver, or why there is none. It returns only errors of the stream.
+func (c *servedCall) serveSliver(ctx context.Context, blob shard.BlobID, id SliverID) error {
+	p := c.server.cfg.Params
+	if int(id.Index) >= p.Shards() {
+		return c.writeSliver(shard.Sliver{}, wire.Errorf(wire.CodeInvalid, "no sliver %d", id.Index))
+	}
+	defer c.releaseBytes()
+	s, giveBack, err := c.borrowSliver(ctx, blob, id)
+	defer giveBack()
+	if err != nil {
+		return c.writeSliver(s, err)
+	}
+	if want := p.SliverSize(id.Axis, s.SymbolSize); len(s.Data) != want || s.Axis != id.Axis || s.Index != id.Index {
+		return c.writeSliver(s, fmt.Errorf("exchange: handler gave %v of %d bytes for %v %d of %d", &s, len(s.Data), id.Axis, id.Index, want))
+	}
+	c.server.lane.recordServed(len(s.Data), time.Now())
+	return c.writeSliver(s, nil)
+}
+
+// borrowSliver gets a sliver from the handler. The caller must call giveBack.
+func (c *servedCall) borrowSliver(ctx context.Context, blob shard.BlobID, id SliverID) (s shard.Sliver, giveBack func(), err error) {
+	if lender, ok := c.server.handler.(SliverLender); ok {
+		return lender.LendSliver(ctx, c.from, blob, id, c.reserveSliver)
+	}
+	s, err = c.server.handler.Sliver(ctx, c.from, blob, id, c.reserveSliver)
+	return s, func() {}, err
 }
 
 // holdBytes takes bytes of the budget until the call ends or releases them.
