@@ -186,7 +186,7 @@ func New(cfg Config) (*Client, error) {
 	c := &Client{
 		journal: journal, lock: lock,
 		host: cfg.Host, ledger: cfg.Ledger, wallet: cfg.Wallet, log: log,
-		files:  shard.StreamConfig{TempDir: cfg.TempDir, Memory: half},
+		files:  shard.StreamConfig{TempDir: cfg.TempDir, Memory: half, Recycle: true},
 		memory: newMemoryBudget(int64(half)), held: newMemoryBudget(int64(cfg.Memory - half)), cache: newPieceCache(cfg.CacheSize),
 		checking: newMemoryBudget(int64(runtime.GOMAXPROCS(0))),
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/floe-storage/floe/buffers"
 	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/p2p/tracing"
 	"github.com/floe-storage/floe/shard"
@@ -108,18 +109,17 @@ func (r *readRun) writeBlob(ctx context.Context, w io.Writer, check shard.Check)
 	}
 	if give, ok := r.client.held.tryAcquire(2 * int64(r.md.Size)); ok { // for the slivers and the blob
 		defer give()
-		data, err := r.fetchAndDecode(ctx, check)
-		if err == nil {
-			_, err = w.Write(data)
-		}
-		return err
+		return r.writeFromMemory(ctx, w, check)
 	}
 	files.Stop = ctx.Err
 	d, err := shard.NewDecoder(r.params, r.md, files)
 	if err != nil {
 		return err
 	}
-	g := r.newAnyFetcher(d.Add)
+	g := r.newAnyFetcher(func(s shard.Sliver) error {
+		defer buffers.Recycle(s.Data)
+		return d.Add(s)
+	})
 	if err = r.retryUnavailable(ctx, g.run); err == nil {
 		_, span := tracing.Start(ctx, "decode")
 		err = d.Decode(w, check)
@@ -129,6 +129,27 @@ func (r *readRun) writeBlob(ctx context.Context, w io.Writer, check shard.Check)
 		}
 	}
 	return errors.Join(err, d.Close())
+}
+
+// writeFromMemory fetches enough slivers into memory, and writes the blob.
+func (r *readRun) writeFromMemory(ctx context.Context, w io.Writer, check shard.Check) error {
+	slivers, err := r.fetchEnough(ctx)
+	if err != nil {
+		return err
+	}
+	defer recycleSlivers(slivers)
+	_, span := tracing.Start(ctx, "decode")
+	pieces, err := shard.DecodePieces(r.params, r.md, slivers, check)
+	span.End(err)
+	if err != nil {
+		return r.explainDecodeError(ctx, err)
+	}
+	for _, piece := range pieces {
+		if _, err := w.Write(piece); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // inMemory is how many times its own size a blob takes at most while it is decoded or encoded in

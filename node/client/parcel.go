@@ -6,6 +6,7 @@ import (
 	"iter"
 	"time"
 
+	"github.com/floe-storage/floe/buffers"
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/shard"
 )
@@ -61,11 +62,8 @@ func (p *nodeUpload) yieldSliver(ctx context.Context, a shard.Axis, i shard.Sliv
 	}
 	defer give()
 	p.stall.Reset(uploadStall)
-	var buf []byte
-	select {
-	case buf = <-p.spare:
-	default:
-	}
+	buf := buffers.Take(size)
+	defer buffers.Recycle(buf)
 	s, err := p.source.Sliver(a, i, buf)
 	if err != nil {
 		return false, err
@@ -75,9 +73,5 @@ func (p *nodeUpload) yieldSliver(ctx context.Context, a shard.Axis, i shard.Sliv
 	ok := yield(s)
 	late.Stop()
 	p.first.recordTime(time.Since(began))
-	select {
-	case p.spare <- s.Data:
-	default:
-	}
 	return ok, nil
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/floe-storage/floe/buffers"
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/p2p"
@@ -146,8 +147,8 @@ func (r *readRun) readContent(ctx context.Context, check shard.Check) (data []by
 	return data, true, err
 }
 
-// fetchAndDecode fetches enough slivers and decodes them, all in memory.
-func (r *readRun) fetchAndDecode(ctx context.Context, check shard.Check) ([]byte, error) {
+// fetchEnough fetches as many slivers as decoding needs. They belong to the caller.
+func (r *readRun) fetchEnough(ctx context.Context) ([]shard.Sliver, error) {
 	var slivers []shard.Sliver
 	g := r.newAnyFetcher(func(s shard.Sliver) error {
 		slivers = append(slivers, s)
@@ -156,6 +157,23 @@ func (r *readRun) fetchAndDecode(ctx context.Context, check shard.Check) ([]byte
 	if err := r.retryUnavailable(ctx, g.run); err != nil {
 		return nil, err
 	}
+	return slivers, nil
+}
+
+// recycleSlivers offers the memory of fetched slivers for reuse.
+func recycleSlivers(slivers []shard.Sliver) {
+	for _, s := range slivers {
+		buffers.Recycle(s.Data)
+	}
+}
+
+// fetchAndDecode fetches enough slivers and decodes them, all in memory.
+func (r *readRun) fetchAndDecode(ctx context.Context, check shard.Check) ([]byte, error) {
+	slivers, err := r.fetchEnough(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer recycleSlivers(slivers)
 	_, span := tracing.Start(ctx, "decode")
 	data, err := shard.Decode(r.params, r.md, slivers, check)
 	span.End(err)

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/floe-storage/floe/committee"
@@ -25,10 +26,13 @@ type uploadSlots struct {
 	free     chan struct{} // nil: no limit
 	certain  chan struct{} // closed by releaseAll
 	patience time.Duration
+	sent     *atomic.Int64 // bytes that all nodes have received
+	enough   *atomic.Bool  // a quorum has confirmed
 }
 
-// newUploadSlots returns the slots for an upload of so many bytes of slivers.
-func newUploadSlots(c *committee.Committee, bytes int64) uploadSlots {
+// newUploadSlots returns the slots for an upload of so many bytes of slivers. The upload counts
+// in sent what it has sent.
+func newUploadSlots(c *committee.Committee, bytes int64, sent *atomic.Int64) uploadSlots {
 	if bytes < crowdSize {
 		return uploadSlots{}
 	}
@@ -39,6 +43,16 @@ func newUploadSlots(c *committee.Committee, bytes int64) uploadSlots {
 		free:     make(chan struct{}, min(members, quorum)),
 		certain:  make(chan struct{}),
 		patience: slotPatience + time.Duration(bytes/slotPace)*time.Second,
+		sent:     sent,
+		enough:   new(atomic.Bool),
+	}
+}
+
+// noteQuorum says that no other node is needed. The others then wait for releaseAll, because they
+// would delay the certificate.
+func (s uploadSlots) noteQuorum() {
+	if s.enough != nil {
+		s.enough.Store(true)
 	}
 }
 
@@ -50,8 +64,7 @@ func (s uploadSlots) releaseAll() {
 }
 
 // waitForSlot waits for a slot, or until ctx ends. The caller gives the slot back with leave. After
-// a successful upload, the slot stays taken for another quarter of the time that the upload took,
-// so that the other nodes can finish first.
+// a successful upload, the slot stays taken while the other nodes use what this one has left.
 func (s uploadSlots) waitForSlot(ctx context.Context) (leave func(done bool), err error) {
 	if s.free == nil {
 		return func(bool) {}, nil
@@ -67,12 +80,28 @@ func (s uploadSlots) waitForSlot(ctx context.Context) (leave func(done bool), er
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	began := time.Now()
+	began, before := time.Now(), s.sent.Load()
 	return func(done bool) {
 		if !done {
 			<-s.free
 			return
 		}
-		time.AfterFunc(slotGrace+time.Since(began)/4, func() { <-s.free })
+		s.freeWhenSlower(slotGrace+time.Since(began)/4, (s.sent.Load()-before)/4)
 	}, nil
+}
+
+// freeWhenSlower frees a slot after the first period in which all nodes together receive at most
+// half of the usual bytes. Until then the client's line or processor is the limit, and one more node
+// would only delay the quorum.
+func (s uploadSlots) freeWhenSlower(period time.Duration, usual int64) {
+	before := s.sent.Load()
+	time.AfterFunc(period, func() {
+		switch {
+		case s.enough.Load():
+		case s.sent.Load()-before <= usual/2:
+			<-s.free
+		default:
+			s.freeWhenSlower(period, usual)
+		}
+	})
 }

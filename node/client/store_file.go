@@ -147,9 +147,12 @@ const (
 	// have together, unless the client has less memory.
 	partsAtOnce = 8
 	partsBytes  = 8 << 20
-	// largePartsAtOnce is how many larger parts are stored at a time. One is read and encoded while
-	// the nodes receive the other.
-	largePartsAtOnce = 2
+	// Of larger parts, at least two are stored at a time: one is read and encoded while the nodes
+	// receive the other. More of them fill the time in which one waits for the ledger, as long as they
+	// have at most largePartsBytes together, because each needs temporary files.
+	leastLargeParts = 2
+	mostLargeParts  = 4
+	largePartsBytes = 128 << 20
 )
 
 // run stores the parts and then their manifest. size is negative if it is not known.
@@ -259,7 +262,8 @@ func (s *fileSplitter) storePart(ctx context.Context, r io.Reader, n int64, i, p
 // storeLargePart stores a part that is encoded while it is read. It returns when that is done; the
 // nodes then receive the part while the next one is encoded.
 func (s *fileSplitter) storeLargePart(ctx context.Context, r io.Reader, n int64, opt StoreOptions) error {
-	if err := s.awaitParts(func() bool { return len(s.under.running) < largePartsAtOnce }); err != nil {
+	most := int(min(max(largePartsBytes/s.m.PartSize, leastLargeParts), mostLargeParts))
+	if err := s.awaitParts(func() bool { return len(s.under.running) < most }); err != nil {
 		return err
 	}
 	encoded := make(chan bool, 2)

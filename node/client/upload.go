@@ -23,11 +23,7 @@ const (
 	longestWait  = 5 * time.Second        // a node that asks for a longer pause is left out
 	// uploadStall is how long an upload may make no progress before the client gives up on the
 	// node. The node may have to wait for the ledger and for its disk.
-	uploadStall = 30 * time.Second
-	// spareSlivers is how many buffers for slivers are kept for reuse, or fewer if they would take
-	// more than spareSize bytes. The memory budget does not count them.
-	spareSlivers  = 4
-	spareSize     = 16 << 20
+	uploadStall   = 30 * time.Second
 	progressEvery = 200 * time.Millisecond // between two reports when no node answers
 	// tailTime is how long, at least, nodes that were slower than the quorum still receive slivers.
 	// They repair what does not arrive.
@@ -69,8 +65,7 @@ func (s *storeRun) collectCertificate(ctx context.Context, together *jointUpload
 		epoch: s.net.System.Epoch, persistence: committee.Persistence{Deletable: s.object.Deletable},
 		first: newFirstPass(len(members)),
 	}
-	r.spare = make(chan []byte, min(spareSlivers, spareSize/max(r.sliverSize(shard.Primary), 1)))
-	r.slots = newUploadSlots(s.net.Committee, r.totalBytes())
+	r.slots = newUploadSlots(s.net.Committee, r.totalBytes(), &r.sent)
 	s.uploaded = r.slots.releaseAll
 	s.source.addUsers(len(members))
 	if r.persistence.Deletable {
@@ -105,6 +100,7 @@ func (s *storeRun) collectCertificate(ctx context.Context, together *jointUpload
 		}
 		return committee.Certificate{}, err
 	}
+	r.slots.noteQuorum()
 	time.AfterFunc(max(tailTime, time.Since(began)), cancel)
 	return collector.Certificate()
 }
@@ -203,7 +199,6 @@ type uploadRound struct {
 	source      *sharedSource
 	first       *firstPass
 	slots       uploadSlots
-	spare       chan []byte  // buffers for slivers that are read from files
 	sent        atomic.Int64 // bytes of slivers that nodes have received, repeated ones included
 }
 
