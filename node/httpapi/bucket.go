@@ -349,7 +349,7 @@ func (a *api) putFile(w http.ResponseWriter, r *http.Request, p *writePermit) er
 		return err
 	}
 	defer f.Close() //nolint:errcheck // it has no name and is of no more use
-	if _, err := io.Copy(f, in); err != nil {
+	if err := f.Fill(in); err != nil {
 		return err
 	}
 	result, err := b.Put(r.Context(), []bucket.Upload{{

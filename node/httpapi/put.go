@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 
@@ -64,7 +63,7 @@ func (a *api) storeBody(r *http.Request, in *checkedBody, whole int64, opt clien
 		return nil, err
 	}
 	defer f.Close() //nolint:errcheck // it has no name and is of no more use
-	if _, err := io.Copy(f, in); err != nil {
+	if err := f.Fill(in); err != nil {
 		return nil, err
 	}
 	if err := p.checkSize(f.Size()); err != nil {

@@ -20,6 +20,8 @@ import (
 	"os"
 	"sync"
 	"syscall"
+
+	"github.com/floe-storage/floe/buffers"
 )
 
 // ErrFull says that the budget, or the disk, has no room now.
@@ -27,6 +29,9 @@ var ErrFull = errors.New("spill: no room")
 
 // grain is what a file takes from the budget at a time, in bytes.
 const grain = 1 << 20
+
+// fillStep is how many bytes Fill writes at a time.
+const fillStep = 256 << 10
 
 // Space is a directory with a budget.
 type Space struct {
@@ -118,6 +123,25 @@ func (f *File) Write(b []byte) (int, error) {
 	n, err := f.file.Write(b)
 	f.size += int64(n)
 	return n, OrFull(err)
+}
+
+// Fill writes everything that r has. It writes large pieces, which the system caches with much less
+// work than those that arrive from a network.
+func (f *File) Fill(r io.Reader) error {
+	piece := buffers.Take(fillStep)
+	defer buffers.Recycle(piece)
+	for {
+		n, fault := 0, error(nil)
+		for more := 0; n < len(piece) && fault == nil; n += more {
+			more, fault = r.Read(piece[n:])
+		}
+		if fault != nil && fault != io.EOF { //nolint:errorlint // readers return io.EOF itself
+			return fault
+		}
+		if _, err := f.Write(piece[:n]); err != nil || fault != nil {
+			return err
+		}
+	}
 }
 
 // Size returns how many bytes were written.

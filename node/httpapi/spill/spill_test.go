@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/iotest"
 
 	"github.com/floe-storage/floe/node/httpapi/spill"
 )
@@ -103,5 +104,31 @@ func TestOpenRefuses(t *testing.T) {
 	}
 	if _, err := spill.Open(taken, 1); err == nil {
 		t.Error("a file in the way: got no error")
+	}
+}
+
+func TestFill(t *testing.T) {
+	t.Parallel()
+	const limit = 1 << 20
+	content := bytes.Repeat([]byte("0123456"), limit)
+	for _, tt := range []struct {
+		name string
+		r    io.Reader
+		size int
+		err  error
+	}{
+		{"empty", bytes.NewReader(nil), 0, nil},
+		{"in small reads", iotest.HalfReader(bytes.NewReader(content[:limit])), limit, nil},
+		{"with the end in the last read", iotest.DataErrReader(bytes.NewReader(content[:300_000])), 300_000, nil},
+		{"too large", bytes.NewReader(content[:limit+1]), 0, spill.ErrFull},
+		{"cut off", io.MultiReader(bytes.NewReader(content[:10]), iotest.ErrReader(io.ErrUnexpectedEOF)), 0, io.ErrUnexpectedEOF},
+	} {
+		f := file(t, open(t, t.TempDir(), limit))
+		if err := f.Fill(tt.r); !errors.Is(err, tt.err) {
+			t.Errorf("%s: got %v, want %v", tt.name, err, tt.err)
+		}
+		if got, err := io.ReadAll(f.Reader()); tt.err == nil && (err != nil || !bytes.Equal(got, content[:tt.size])) {
+			t.Errorf("%s: got %d bytes, %v, want %d", tt.name, len(got), err, tt.size)
+		}
 	}
 }
