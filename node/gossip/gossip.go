@@ -12,13 +12,16 @@
 //	malformed, or the author is not in the epoch's committee  rejected, and counts against the sender
 //	not newer                                                 ignored
 //
+// Only members of these three committees are on the topic. Other nodes hold no shards, so they have no use for
+// announcements, and forwarding them would be much of their traffic.
+//
 // # Invariants
 //
 // What others announce is only a hint: nothing is deleted, signed or paid because of it.
 //
 // # Concurrency
 //
-// A [Talker] is safe for concurrent use.
+// A [Talker] is safe for concurrent use, except for Close.
 package gossip
 
 import (
@@ -72,7 +75,8 @@ type Config struct {
 // Talker announces this node's news and listens to other members.
 type Talker struct {
 	cfg    Config
-	topic  *p2p.Topic
+	host   *p2p.Host
+	topic  *p2p.Topic // nil while the node is not on it; only New, Run and Close use it
 	log    *slog.Logger
 	outbox repair.Outbox
 	seq    uint64 // of the last announcement; only Run uses it
@@ -92,14 +96,25 @@ func (g *Talker) Stats() Stats {
 	return Stats{Announced: g.said.Load(), Heard: g.heard.Load(), LeftOut: g.outbox.Dropped()}
 }
 
-// New joins the topic on a host. The Talker announces nothing before Run.
+// New joins the topic on a host, if the node has a use for announcements. The Talker announces nothing before Run.
 func New(host *p2p.Host, cfg Config) (*Talker, error) {
 	g := newTalker(cfg)
-	var err error
-	g.topic, err = host.Join(Topic, p2p.TopicConfig{
-		MaxSize: repair.MaxAnnouncement, Validate: g.validate, Rate: slack * repair.AnnounceRate, Authors: g.countAuthors(),
-	})
-	return g, err
+	g.host = host
+	return g, g.joinOrLeave()
+}
+
+// joinOrLeave keeps the node on the topic while it is in one of the committees near the running epoch.
+func (g *Talker) joinOrLeave() (err error) {
+	concerned := slices.ContainsFunc(g.cfg.Near(), func(c *committee.Committee) bool { return c.Member(g.cfg.Self) != nil })
+	switch {
+	case !concerned:
+		return g.Close()
+	case g.topic == nil:
+		g.topic, err = g.host.Join(Topic, p2p.TopicConfig{
+			MaxSize: repair.MaxAnnouncement, Validate: g.validate, Rate: slack * repair.AnnounceRate, Authors: g.countAuthors(),
+		})
+	}
+	return err
 }
 
 // countAuthors returns how many nodes may announce.
@@ -220,31 +235,45 @@ func (g *Talker) announceShards(id shard.BlobID, k repair.Kind, shards []shard.I
 // Run announces and listens until ctx ends.
 func (g *Talker) Run(ctx context.Context) error {
 	var listening sync.WaitGroup
-	listening.Go(func() { g.receiveAnnouncements(ctx) }) // ends with ctx
 	defer listening.Wait()
 	tick := time.NewTicker(tick)
 	defer tick.Stop()
-	authors := g.countAuthors()
-	for {
+	var heard *p2p.Topic // the topic that a goroutine listens to
+	for authors := 0; ; {
+		if topic := g.topic; topic != nil && topic != heard {
+			listening.Go(func() { g.receiveAnnouncements(ctx, topic) }) // ends with ctx or the topic
+			heard = topic
+		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick.C:
+		}
+		err := g.joinOrLeave()
+		if g.topic != nil {
 			if now := g.countAuthors(); now != authors {
 				g.topic.Expect(now)
 				authors = now
 			}
-			b, err := g.nextAnnouncement()
-			if err == nil && b != nil {
-				if err = g.topic.Publish(ctx, b); err == nil {
-					g.said.Add(1)
-				}
-			}
-			if err != nil && ctx.Err() == nil {
-				g.log.DebugContext(ctx, "announcement was not sent", "err", err)
-			}
+			err = g.publishNext(ctx)
+		}
+		if err != nil && ctx.Err() == nil {
+			g.log.DebugContext(ctx, "announcement was not sent", "err", err)
 		}
 	}
+}
+
+// publishNext publishes the next announcement, if there is one.
+func (g *Talker) publishNext(ctx context.Context) error {
+	b, err := g.nextAnnouncement()
+	if err != nil || b == nil {
+		return err
+	}
+	if err := g.topic.Publish(ctx, b); err != nil {
+		return err
+	}
+	g.said.Add(1)
+	return nil
 }
 
 // nextAnnouncement returns the next announcement. It returns nil if there is none now, or if the node is not a
@@ -263,9 +292,9 @@ func (g *Talker) nextAnnouncement() ([]byte, error) {
 	return a.AppendBinary(nil)
 }
 
-func (g *Talker) receiveAnnouncements(ctx context.Context) {
+func (g *Talker) receiveAnnouncements(ctx context.Context, topic *p2p.Topic) {
 	for {
-		m, err := g.topic.Next(ctx)
+		m, err := topic.Next(ctx)
 		if err != nil {
 			return
 		}
@@ -291,5 +320,12 @@ func (g *Talker) observeAnnouncement(from p2p.PeerID, data []byte) error {
 	return nil
 }
 
-// Close leaves the topic.
-func (g *Talker) Close() error { return g.topic.Close() }
+// Close leaves the topic. Nobody else may call it while Run runs.
+func (g *Talker) Close() error {
+	topic := g.topic
+	if topic == nil {
+		return nil
+	}
+	g.topic = nil
+	return topic.Close()
+}
