@@ -28,7 +28,7 @@ const (
 	sendTimeout   = 10 * time.Second // how long Send waits for a place in the queue
 	writeTimeout  = 30 * time.Second // a peer that does not read for so long is dropped
 	silence       = 60 * time.Second // and so is a silent one: each tells its height every statusHeartbeat
-	silenceStep   = 10 * time.Second // how often the read deadline is moved
+	deadlineStep  = 10 * time.Second // how often the deadlines are moved
 	maxLateSends  = 64               // broadcasts that wait for a place in the queue
 	bufferSize    = 8 << 10
 	gather        = 500 * time.Microsecond // frames queued within it are sent together
@@ -185,9 +185,15 @@ func (p *peer) wakeWriter() {
 // writeLoop sends what is queued, the most urgent channel first, until the peer ends.
 func (p *peer) writeLoop() error {
 	w := bufio.NewWriterSize(p.stream, bufferSize)
+	gathering := time.NewTimer(gather)
+	defer gathering.Stop()
+	var moved time.Time
 	for {
-		if err := p.stream.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
-			return err
+		if now := time.Now(); now.Sub(moved) > deadlineStep {
+			moved = now
+			if err := p.stream.SetWriteDeadline(now.Add(writeTimeout + deadlineStep)); err != nil {
+				return err
+			}
 		}
 		for frame := p.nextFrame(); frame != nil; frame = p.nextFrame() {
 			if _, err := w.Write(frame); err != nil {
@@ -203,8 +209,9 @@ func (p *peer) writeLoop() error {
 		case <-p.Quit():
 			return errLeaving
 		}
+		gathering.Reset(gather)
 		select {
-		case <-time.After(gather):
+		case <-gathering.C:
 		case <-p.Quit():
 			return errLeaving
 		}
@@ -233,7 +240,7 @@ func (p *peer) readLoop() (err error) {
 	r := bufio.NewReaderSize(p.stream, bufferSize)
 	var limit time.Time
 	for {
-		if now := time.Now(); now.Sub(limit) > silenceStep {
+		if now := time.Now(); now.Sub(limit) > deadlineStep {
 			limit = now
 			if err := p.stream.SetReadDeadline(now.Add(silence)); err != nil {
 				return err
