@@ -45,6 +45,8 @@ const Topic = "availability"
 const (
 	// tick is how often the Talker looks at the outbox. It makes at most one announcement each time.
 	tick = time.Second / repair.AnnounceRate
+	// outsideTick is how often a node that is not on the topic checks whether it has been chosen.
+	outsideTick = 2 * time.Second
 	// slack is how many times the rate of an honest node a member may send, because announcements that the network
 	// held up arrive together.
 	slack = 2
@@ -236,18 +238,23 @@ func (g *Talker) announceShards(id shard.BlobID, k repair.Kind, shards []shard.I
 func (g *Talker) Run(ctx context.Context) error {
 	var listening sync.WaitGroup
 	defer listening.Wait()
-	tick := time.NewTicker(tick)
-	defer tick.Stop()
-	var heard *p2p.Topic // the topic that a goroutine listens to
+	ticker := time.NewTicker(outsideTick)
+	defer ticker.Stop()
+	var topic *p2p.Topic // as of the last tick
 	for authors := 0; ; {
-		if topic := g.topic; topic != nil && topic != heard {
-			listening.Go(func() { g.receiveAnnouncements(ctx, topic) }) // ends with ctx or the topic
-			heard = topic
+		switch joined := g.topic; joined {
+		case topic:
+		case nil:
+			ticker.Reset(outsideTick)
+		default:
+			ticker.Reset(tick)
+			listening.Go(func() { g.receiveAnnouncements(ctx, joined) }) // ends with ctx or the topic
 		}
+		topic = g.topic
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-tick.C:
+		case <-ticker.C:
 		}
 		err := g.joinOrLeave()
 		if g.topic != nil {
