@@ -53,6 +53,8 @@ type actor struct {
 	id     committee.NodeID
 	host   *p2p.Host
 	proofs atomic.Int32 // that convinced it, see jury
+	// trusting makes it confirm blobs that are not registered, as for an order.
+	trusting atomic.Bool
 
 	// mu guards the fields below.
 	mu       sync.Mutex
@@ -182,7 +184,7 @@ func (a *actor) sign(ctx context.Context, id shard.BlobID, p committee.Persisten
 		if err != nil {
 			return err
 		}
-		if _, ok, err := ledger.ReadClaim(r, id, p); err != nil || !ok {
+		if _, ok, err := ledger.ReadClaim(r, id, p); err != nil || !ok && !a.trusting.Load() {
 			return wire.Errorf(wire.CodeNotRegistered, "%v", err)
 		}
 		if before {
@@ -304,6 +306,12 @@ type stage struct {
 
 func newStage(t *testing.T) *stage {
 	t.Helper()
+	return newStageWithRules(t, 0)
+}
+
+// newStageWithRules returns a stage with a version of the ledger's rules; 0 is the first.
+func newStageWithRules(t *testing.T, version uint64) *stage {
+	t.Helper()
 	s := &stage{t: t, hosts: p2ptest.New(t, stageNodes+1, nil)}
 	var members []ledger.Founder
 	for i := range byte(stageNodes) {
@@ -315,7 +323,9 @@ func newStage(t *testing.T) *stage {
 			metadata: map[shard.BlobID]*shard.Metadata{}, slivers: map[shard.BlobID]map[exchange.SliverID]shard.Sliver{},
 		})
 	}
-	s.chain = rpctest.New(t, rpctest.Genesis(stageShards, members...))
+	genesis := rpctest.Genesis(stageShards, members...)
+	genesis.Version = version
+	s.chain = rpctest.New(t, genesis)
 	for i, a := range s.actors {
 		a.chain, a.host = s.chain, s.hosts[i]
 		server, err := exchange.Serve(s.hosts[i], a, exchange.ServerConfig{Params: a.params, Judge: jury{a}, Room: shelf{a}})

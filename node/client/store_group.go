@@ -173,7 +173,9 @@ func countObjects(messages []ledger.Message) (n uint32) {
 // transaction before it is sent; ended takes its outcome.
 func (g storeGroup) registrationHooks() (note func(tx []byte) error, ended func(error)) {
 	e := g[0].entry
-	ended = func(error) {}
+	ended = func(err error) { // the next plan need not ask what became of a refused transaction
+		g[0].settled = g[0].settled || isFinalError(err)
+	}
 	if len(g) > 1 {
 		e = g[0].client.journal.newBatchEntry()
 		ended = func(err error) {

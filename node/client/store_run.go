@@ -214,7 +214,7 @@ func (s *storeRun) updateCosts() {
 
 // settleNoted finds out what became of a registration that an earlier attempt has recorded and may
 // have sent. It sends the transaction again if the network has forgotten it. If the transaction
-// provably had no effect, the run has no object.
+// had no effect, the run has no object.
 func (s *storeRun) settleNoted(ctx context.Context) error {
 	s.settled, s.object = true, ledger.Blob{}
 	p, err := s.client.wallet.Resume(s.entry.tx)
@@ -224,7 +224,7 @@ func (s *storeRun) settleNoted(ctx context.Context) error {
 	sent, err := s.awaitTx(ctx, p)
 	var refusal *ledger.Error
 	switch {
-	case errors.Is(err, ledgerrpc.ErrLost), errors.As(err, &refusal) && sent.Height > 0:
+	case errors.Is(err, ledgerrpc.ErrLost), errors.As(err, &refusal) && (sent.Height > 0 || provesNonceFree(refusal)):
 		return nil
 	case err != nil:
 		return fmt.Errorf("register blob %v: %w", s.result.BlobID, err)
@@ -235,6 +235,13 @@ func (s *storeRun) settleNoted(ctx context.Context) error {
 	}
 	s.object.ID = sent.Object(registrationIn(signed.Messages))
 	return errOutrun
+}
+
+// provesNonceFree reports whether a refusal outside of a block is about the content of a
+// transaction, such as an order that has expired. Its nonce is then still free. The account's next
+// transaction takes it, so at most one of the two has an effect.
+func provesNonceFree(refusal *ledger.Error) bool {
+	return refusal.Code != ledger.CodeNonceUsed && refusal.Code != ledger.CodeNonceAhead && refusal.Code != ledger.CodeTxExpired
 }
 
 // whileRoom is [Client.whileRoom] in the run's network.
@@ -311,6 +318,8 @@ func (s *storeRun) guardNonce(note func(tx []byte) error) func(tx []byte) error 
 func (s *storeRun) shouldReplan(ctx context.Context, err error) (bool, error) {
 	switch {
 	case errors.Is(err, errOutrun), errors.Is(err, ledgerrpc.ErrLost), refusedWith(err, ledger.CodeAlreadyCertified):
+		return true, nil
+	case refusedWith(err, ledger.CodeOrderExpired), refusedWith(err, ledger.CodeOrderUsed):
 		return true, nil
 	case refusedWith(err, ledger.CodeNotFound): // the peer was behind the quorum, or the idle storage is used by now
 		return s.plan.action == registerObject && (!s.object.ID.IsZero() || s.plan.operation == ReusedStorage && s.opt.Storage.IsZero()), nil
