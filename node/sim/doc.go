@@ -27,8 +27,8 @@
 //	door.go      the HTTP server of a run in real time
 //
 // When the load has ended, every stopped node starts again and every cut heals. Within Scenario.Settle every honest
-// node must have everything that its shards need, and nothing else. Then a client that has seen none of the
-// acknowledged blobs reads all of them.
+// node must have everything that its shards need, and nothing else. What was ordered and not paid for may stay until
+// its order expires. Then a client that has seen none of the acknowledged blobs reads all of them.
 //
 // With Config.HTTP, time is real. Datagrams go over sockets of this machine, on links that delay, lose and cut them
 // like the simulated ones. Everything else is the same.

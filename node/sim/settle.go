@@ -18,6 +18,8 @@ import (
 const (
 	settleInterval = time.Second
 	leaving        = 4 // epochs until a node that leaves has its deposit: it serves for at most two, and is liable for one
+	// orderPatience is how long an idle chain takes at most until all orders have expired.
+	orderPatience = 2 * ledger.MaxOrderLifetime * 10 * time.Second
 )
 
 // undoFaults ends all faults: it heals the partition and starts all nodes.
@@ -36,11 +38,13 @@ func (r *simulationRun) undoFaults(ctx context.Context) {
 }
 
 // awaitSettled waits until every honest node has what it should have, and nothing else. It waits no longer than the
-// scenario allows.
+// scenario allows, except that nodes may keep slivers until the last order has expired.
 func (r *simulationRun) awaitSettled(ctx context.Context) {
 	began := r.w.now()
+	ordersEnd := r.w.newestHeight() + ledger.MaxOrderLifetime + behind
 	for {
 		faults := map[int]string{}
+		excess := 0 // of the faults
 		for _, i := range r.w.runningNodes() {
 			n := r.w.runningNode(i)
 			if !r.w.isHonest(i) || n == nil {
@@ -48,7 +52,9 @@ func (r *simulationRun) awaitSettled(ctx context.Context) {
 			}
 			text := r.describeMissing(n, math.MaxInt64)
 			if text == "" {
-				text = r.describeExcess(ctx, n)
+				if text = r.describeExcess(ctx, n); text != "" {
+					excess++
+				}
 			}
 			if text == "" && r.w.hasUnreadDamage(i) {
 				text = "slivers may be corrupt that it has not read since"
@@ -57,13 +63,17 @@ func (r *simulationRun) awaitSettled(ctx context.Context) {
 				faults[i] = text
 			}
 		}
+		limit := r.w.s.Settle
+		if excess == len(faults) && r.w.newestHeight() <= ordersEnd {
+			limit += orderPatience
+		}
 		switch {
 		case len(faults) == 0:
 			r.mu.Lock()
 			r.healed = max(r.w.now()-began, 1)
 			r.mu.Unlock()
 			return
-		case r.w.now()-began >= r.w.s.Settle:
+		case r.w.now()-began >= limit:
 			for i, text := range faults {
 				r.audit.Unhealed(i, text)
 			}

@@ -129,7 +129,7 @@ func TestLongPromisesKept(t *testing.T) { //nolint:paralleltest // as above
 			s.Events = []Event{{At: 15 * time.Second, Do: Stop, Pick: One, For: 8 * time.Second}}
 		}),
 		"one who is slow": small(func(s *Scenario) {
-			s.Settle, s.Adversaries = 4*time.Minute, []Adversary{{"slow-peer", 1}, {"squatter", 1}}
+			s.Adversaries = []Adversary{{"slow-peer", 1}, {"squatter", 1}} // its orders outlast Settle
 		}),
 		"a partition, and a disk that is lost in the end": small(func(s *Scenario) {
 			s.Events = []Event{
