@@ -17,8 +17,9 @@ import (
 type keysFn = func(w *simNetwork, node int, cfg keyholder.Config) keyholder.Config
 
 // sendWrongKeys makes a node sign wrong parts of keys. They are points of the curve, as right ones are.
-func (*simNetwork) sendWrongKeys(_ int, cfg keyholder.Config) keyholder.Config {
+func (w *simNetwork) sendWrongKeys(node int, cfg keyholder.Config) keyholder.Config {
 	return alterReleases(cfg, func(r *request.Release) {
+		w.nodes[node].lied.Store(true)
 		for i := range r.Parts {
 			key := &r.Parts[i].Key
 			copy(key[:len(key)/2], key[len(key)/2:])
@@ -100,12 +101,13 @@ func (r *simulationRun) auditKeyPenalty(node int, p ledger.NodePenalized) {
 	r.exposed[node] = true
 }
 
-// auditExposure reports the nodes that have sent wrong keys during the whole run and have not paid.
+// auditExposure reports the nodes that have sent wrong keys and have not paid. A node that nobody has asked for a key
+// has not lied.
 func (r *simulationRun) auditExposure() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for node, role := range r.w.wrong {
-		if role.wrongKeys && !r.exposed[node] {
+	for node := range r.w.wrong {
+		if r.w.nodes[node].lied.Load() && !r.exposed[node] {
 			r.audit.Spared(node, "nobody has shown that it sends wrong parts of keys")
 		}
 	}

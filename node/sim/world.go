@@ -87,6 +87,7 @@ type simNode struct {
 	rotten  bool             // it may have corrupt slivers that it has not read since
 	reread  time.Duration    // when it will have read them, if it goes on running
 	dead    atomic.Bool      // it has crashed: no datagram leaves or reaches it
+	lied    atomic.Bool      // it has sent a reader a wrong part of a key
 	answers *overseenHandler // nil for adversaries, and before the first start
 }
 
