@@ -14,8 +14,9 @@ const (
 	// directLeast is how many bytes must be written together to bypass the cache. For fewer, waiting for the disk
 	// takes longer than caching them.
 	directLeast = 512 << 10
-	// directWriteStep is how many bytes go to the disk at a time when they bypass the cache.
-	directWriteStep = 1 << 20
+	// directWriteStep is how many bytes go to the disk at a time when they bypass the cache. Each
+	// step waits for the disk, so small ones would be slow on disks that are far away or rotate.
+	directWriteStep = 4 << 20
 )
 
 // writeParts writes parts one after the other, from offset on.
@@ -54,7 +55,7 @@ func writePartsUncached(f *os.File, offset int64, parts [][]byte) error {
 // writeWholePages writes size bytes from offset on: whole pages to direct, and the bytes before and after them to cached.
 // Both are the same file.
 func writeWholePages(cached, direct *os.File, offset int64, size int, from partsReader) error {
-	memory := buffers.Take(directWriteStep + pageSize)
+	memory := buffers.Take(min(size, directWriteStep) + pageSize)
 	defer buffers.Recycle(memory)
 	aligned := memory[-uintptr(unsafe.Pointer(unsafe.SliceData(memory)))%pageSize:]
 	for size > 0 {
