@@ -101,7 +101,7 @@ var bugs = []plantedBug{
 		{"committee/quorum.go", "return 3*int(w) >= 2*n+1", "return 3*int(w) >= n+1"},
 	}, quiet},
 	{"the tail of an upload is not kept", []edit{
-		{"node/serving/serving.go", "if err := b.flush(ctx); err != nil {\n\t\treturn result, err\n\t}", "if n := len(b.waiting); n > 0 {\n\t\tb.waiting, b.shards = b.waiting[:n-1], b.shards[:n-1]\n\t}\n\tif err := b.flush(ctx); err != nil {\n\t\treturn result, err\n\t}"},
+		{"node/serving/upload.go", "if err := b.flush(ctx); err != nil {\n\t\treturn result, err\n\t}", "if n := len(b.waiting); n > 0 {\n\t\tb.waiting, b.shards = b.waiting[:n-1], b.shards[:n-1]\n\t}\n\tif err := b.flush(ctx); err != nil {\n\t\treturn result, err\n\t}"},
 	}, quiet},
 	{"at every second turn nodes go on with the committee of the epoch before", []edit{
 		{"node/custody/chain.go", "c.now.Store(members)", "if old := c.now.Load(); old != nil && members.Epoch()%2 == 0 {\n\t\t\tmembers = old.AtEpoch(members.Epoch())\n\t\t}\n\t\tc.now.Store(members)"},
