@@ -132,8 +132,10 @@ func (f *File) Fill(r io.Reader) error {
 	defer buffers.Recycle(piece)
 	for {
 		n, fault := 0, error(nil)
-		for more := 0; n < len(piece) && fault == nil; n += more {
+		for n < len(piece) && fault == nil {
+			var more int
 			more, fault = r.Read(piece[n:])
+			n += more
 		}
 		if fault != nil && fault != io.EOF { //nolint:errorlint // readers return io.EOF itself
 			return fault
