@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/floe-storage/floe/committee"
@@ -111,7 +112,9 @@ type Court struct {
 	// examined has room for the proofs that are verified at the same time. That is one, because verifying uses all
 	// cores.
 	examined chan struct{}
-	topic    *p2p.Topic // nil before Join
+	host     *p2p.Host                 // nil before Join
+	topic    atomic.Pointer[p2p.Topic] // nil while the node is not on it
+	turned   chan struct{}             // has one element when an epoch has begun
 	counts   activityCounts
 }
 
@@ -125,7 +128,10 @@ func New(cfg Config) (*Court, error) {
 	if err := s.prepareDir(); err != nil {
 		return nil, err
 	}
-	return &Court{cfg: cfg, proofs: s, cases: newCaseList(), admission: newProofAdmission(), examined: make(chan struct{}, 1)}, nil
+	return &Court{
+		cfg: cfg, proofs: s, cases: newCaseList(), admission: newProofAdmission(),
+		examined: make(chan struct{}, 1), turned: make(chan struct{}, 1),
+	}, nil
 }
 
 // Found handles repair.Config.OnInconsistent: this node has made a proof itself. It returns when the proof is on the
@@ -140,7 +146,13 @@ func (c *Court) Settled(id shard.BlobID) {
 }
 
 // Turned tells the court that an epoch has begun. The court tries again at once what failed in the last epoch.
-func (c *Court) Turned() { c.cases.retryFailed() }
+func (c *Court) Turned() {
+	c.cases.retryFailed()
+	select {
+	case c.turned <- struct{}{}:
+	default:
+	}
+}
 
 // openCase opens a case against a blob, to be worked on after a delay.
 func (c *Court) openCase(id shard.BlobID, body []byte, delay time.Duration) {
@@ -179,8 +191,8 @@ func (c *Court) closeCase(ctx context.Context, id shard.BlobID) {
 func (c *Court) Run(ctx context.Context) error {
 	var parts sync.WaitGroup
 	defer parts.Wait()
-	if c.topic != nil {
-		parts.Go(func() { c.readNotices(ctx) }) // ends with ctx
+	if c.host != nil {
+		parts.Go(func() { c.listenWhileMember(ctx) }) // ends with ctx
 	}
 	c.restoreCases(ctx)
 	for ctx.Err() == nil {

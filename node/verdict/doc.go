@@ -6,7 +6,7 @@
 // matter is an open case: a blob against which this node has seen a proof, while the ledger still considers the blob
 // good. An attestation is a member's signature, for one epoch, that it has seen a proof. Attestations by enough
 // members to include an honest one make a certificate, and with it the ledger records the blob as invalid. A notice
-// on the topic alerts says that its author holds a proof.
+// on the topic alerts says that its author holds a proof. Only members are on that topic.
 //
 // # How it works
 //

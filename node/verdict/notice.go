@@ -3,6 +3,8 @@ package verdict
 import (
 	"context"
 	"fmt"
+	"sync"
+	"time"
 
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/p2p"
@@ -19,6 +21,8 @@ const (
 	// noticeRate is how many notices a member may send per second. It is more than a member can find, collect for and
 	// record in that time.
 	noticeRate = 20
+	// membershipTick is how often the court looks whether the node is a member, in case it has missed the start of an epoch.
+	membershipTick = 30 * time.Second
 )
 
 // proofNotice says that its author holds a proof. The topic proves who the author is.
@@ -45,22 +49,56 @@ func parseNotice(b []byte) (n proofNotice, err error) {
 	return n, d.Finish()
 }
 
-// Join lets the court send and receive notices on a host's topic. Call it once, before Run; Close leaves the topic.
+// Join lets the court send and receive notices on a host's topic, in the epochs in which the node is a member. Call it
+// once, before Run; Close leaves the topic.
 func (c *Court) Join(host *p2p.Host) error {
-	topic, err := host.Join(Topic, p2p.TopicConfig{MaxSize: noticeSize, Validate: c.checkNotice, Rate: noticeRate})
-	if err != nil {
-		return err
+	c.host = host
+	return c.joinOrLeave()
+}
+
+// joinOrLeave keeps the node on the topic while it is a member. Other nodes have no part in a verdict.
+func (c *Court) joinOrLeave() error {
+	if c.cfg.Ledger.Committee().Member(c.cfg.Self) == nil {
+		return c.Close()
 	}
-	c.topic = topic
-	return nil
+	if c.topic.Load() != nil {
+		return nil
+	}
+	topic, err := c.host.Join(Topic, p2p.TopicConfig{MaxSize: noticeSize, Validate: c.checkNotice, Rate: noticeRate})
+	c.topic.Store(topic)
+	return err
 }
 
 // Close leaves the topic. Call it after Run has returned.
 func (c *Court) Close() error {
-	if c.topic == nil {
-		return nil
+	if topic := c.topic.Swap(nil); topic != nil {
+		return topic.Close()
 	}
-	return c.topic.Close()
+	return nil
+}
+
+// listenWhileMember reads notices until ctx ends. It joins and leaves the topic as the committee changes.
+func (c *Court) listenWhileMember(ctx context.Context) {
+	var reading sync.WaitGroup
+	defer reading.Wait()
+	tick := time.NewTicker(membershipTick)
+	defer tick.Stop()
+	var last *p2p.Topic
+	for {
+		if topic := c.topic.Load(); topic != nil && topic != last {
+			last = topic
+			reading.Go(func() { c.readNotices(ctx, topic) }) // ends with ctx or the topic
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.turned:
+		case <-tick.C:
+		}
+		if err := c.joinOrLeave(); err != nil && ctx.Err() == nil {
+			c.cfg.Logger.WarnContext(ctx, "topic of notices is not joined or left", "retry", membershipTick, "err", err)
+		}
+	}
 }
 
 // checkNotice accepts notices by members that are about the running epoch and about blobs that the ledger wants.
@@ -81,18 +119,20 @@ func (c *Court) checkNotice(from p2p.PeerID, data []byte) p2p.Verdict {
 
 // publishNotice announces that this node holds the proof.
 func (c *Court) publishNotice(ctx context.Context, id shard.BlobID) {
-	if c.topic == nil {
+	topic := c.topic.Load()
+	if topic == nil {
 		return
 	}
 	n := proofNotice{id, c.cfg.Ledger.Committee().Epoch()}
-	if err := c.topic.Publish(ctx, n.encode()); err != nil {
+	if err := topic.Publish(ctx, n.encode()); err != nil {
 		c.cfg.Logger.DebugContext(ctx, "notice was not sent", "blob", id, "err", err)
 	}
 }
 
-func (c *Court) readNotices(ctx context.Context) {
+// readNotices handles the notices on a topic until ctx ends or the topic is closed.
+func (c *Court) readNotices(ctx context.Context, topic *p2p.Topic) {
 	for {
-		m, err := c.topic.Next(ctx)
+		m, err := topic.Next(ctx)
 		if err != nil {
 			return
 		}
