@@ -31,7 +31,7 @@ const (
 	deadlineStep  = 10 * time.Second // how often the deadlines are moved
 	maxLateSends  = 64               // broadcasts that wait for a place in the queue
 	bufferSize    = 8 << 10
-	gather        = 500 * time.Microsecond // frames queued within it are sent together
+	gather        = 500 * time.Microsecond // frames for a member that are queued within it are sent together
 )
 
 var (
@@ -98,6 +98,9 @@ func newPeer(sw *peerSwitch, id p2p.PeerID, s *p2p.Stream, outbound bool, sessio
 }
 
 func peerName(id p2p.PeerID) cmtp2p.ID { return cmtp2p.ID(id.String()) }
+
+// isActive reports whether the reactors know the peer, and it has not ended.
+func (p *peer) isActive() bool { return p.ready.Load() && p.IsRunning() }
 
 // end starts to end the peer; only the first reason counts. It does not block.
 func (p *peer) end(reason any) {
@@ -208,6 +211,9 @@ func (p *peer) writeLoop() error {
 		case <-p.wake:
 		case <-p.Quit():
 			return errLeaving
+		}
+		if p.rounds.Load() == nil { // only the rounds have bursts of small messages
+			continue
 		}
 		gathering.Reset(gather)
 		select {

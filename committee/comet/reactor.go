@@ -180,8 +180,10 @@ func (s *peerSet) Has(id cmtp2p.ID) bool { return s.Get(id) != nil }
 
 // Get implements [cmtp2p.IPeerSet].
 func (s *peerSet) Get(id cmtp2p.ID) cmtp2p.Peer {
-	for _, p := range s.activePeers() {
-		if p.name == id {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.peers {
+		if p.name == id && p.isActive() {
 			return p
 		}
 	}

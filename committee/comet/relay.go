@@ -132,7 +132,9 @@ func (s *peerSwitch) broadcastLazily(to []*peer, i int, frame []byte) {
 		time.AfterFunc(linger, func() {
 			s.lingers.Store(false)
 			for _, p := range s.activePeers() {
-				p.wakeWriter()
+				if p.queued.Load() > 0 {
+					p.wakeWriter()
+				}
 			}
 		})
 	}

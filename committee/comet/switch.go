@@ -431,13 +431,13 @@ func (s *peerSwitch) encodeFrame(e cmtp2p.Envelope) (int, []byte, error) {
 	return i, append(frame, body...), nil
 }
 
-// activePeers returns the peers that are ready and running.
+// activePeers returns the peers that are active.
 func (s *peerSwitch) activePeers() []*peer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := make([]*peer, 0, len(s.peers))
 	for _, p := range s.peers {
-		if p.ready.Load() && p.IsRunning() {
+		if p.isActive() {
 			out = append(out, p)
 		}
 	}

@@ -197,10 +197,15 @@ func (r *syncReactor) receiveStatus(src cmtp2p.Peer, msg *bcproto.StatusResponse
 
 // noteHeight notes that a peer has a new height.
 func (r *syncReactor) noteHeight(src cmtp2p.Peer, height int64) {
+	ours := r.height()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if p := r.peers[src.ID()]; p != nil && p.Peer == src && p.height < height {
-		p.height = height
+	p := r.peers[src.ID()]
+	if p == nil || p.Peer != src || p.height >= height {
+		return
+	}
+	p.height = height
+	if height > ours {
 		r.wakeLoop()
 	}
 }
