@@ -57,6 +57,7 @@ func (n *Node) skipMissedBlocks(ctx context.Context, from uint64) (uint64, error
 		return 0, err
 	}
 	n.keeper.Turn()
+	n.invalidator.Turned()
 	return next, n.recordHeight(ctx, next-1)
 }
 

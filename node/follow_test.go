@@ -16,8 +16,10 @@ import (
 	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/committee/ledgerrpc"
 	"github.com/floe-storage/floe/node/custody/custodytest"
+	"github.com/floe-storage/floe/node/verdict"
 	"github.com/floe-storage/floe/p2p"
 	"github.com/floe-storage/floe/p2p/exchange"
+	"github.com/floe-storage/floe/p2p/p2ptest"
 	"github.com/floe-storage/floe/p2p/wire"
 	"github.com/floe-storage/floe/shard"
 	"github.com/floe-storage/floe/shard/store"
@@ -57,6 +59,46 @@ func TestFollowSkips(t *testing.T) {
 	if err := stop(); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// watchedLedger notes the epoch of the committee that a court has last looked at.
+type watchedLedger struct {
+	verdict.Ledger
+	seen atomic.Uint32
+}
+
+func (l *watchedLedger) Committee() *committee.Committee {
+	c := l.Ledger.Committee()
+	l.seen.Store(uint32(c.Epoch()))
+	return c
+}
+
+// If an epoch began in the missed blocks, the court looks whether the node is a member now, and so on the topic.
+func TestSkippingWakesCourt(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, store.Config{})
+	cfg := f.node.invalidationConfig(unheard{})
+	watched := &watchedLedger{Ledger: cfg.Ledger}
+	cfg.Ledger = watched
+	court, err := verdict.New(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.node.invalidator = court
+	host := p2ptest.New(t, 1, func(_ int, cfg *p2p.Config) { cfg.Topics = []string{verdict.Topic} })[0]
+	if err := court.Join(host); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	running.Go(func() { _ = court.Run(ctx) }) // ended by cancel, whose error it returns
+	f.Backend.EndEpoch()                      // the node does not see this
+	if _, err := f.node.skipMissedBlocks(ctx, 1); err != nil {
+		t.Fatal(err)
+	}
+	custodytest.Eventually(t, "the court to see the new committee", func() bool { return watched.seen.Load() == 2 })
 }
 
 // A node goes on following the ledger on a disk that is too full even for deletions. Once there is room, it forgets

@@ -145,7 +145,8 @@ func (c *Court) Settled(id shard.BlobID) {
 	c.cases.makeDue(id)
 }
 
-// Turned tells the court that an epoch has begun. The court tries again at once what failed in the last epoch.
+// Turned tells the court that an epoch has begun, or may have. The court tries again at once what failed in the last
+// epoch, and joins or leaves the topic.
 func (c *Court) Turned() {
 	c.cases.retryFailed()
 	select {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/p2p"
@@ -21,8 +20,6 @@ const (
 	// noticeRate is how many notices a member may send per second. It is more than a member can find, collect for and
 	// record in that time.
 	noticeRate = 20
-	// membershipTick is how often the court looks whether the node is a member, in case it has missed the start of an epoch.
-	membershipTick = 30 * time.Second
 )
 
 // proofNotice says that its author holds a proof. The topic proves who the author is.
@@ -81,8 +78,6 @@ func (c *Court) Close() error {
 func (c *Court) listenWhileMember(ctx context.Context) {
 	var reading sync.WaitGroup
 	defer reading.Wait()
-	tick := time.NewTicker(membershipTick)
-	defer tick.Stop()
 	var last *p2p.Topic
 	for {
 		if topic := c.topic.Load(); topic != nil && topic != last {
@@ -93,10 +88,9 @@ func (c *Court) listenWhileMember(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-c.turned:
-		case <-tick.C:
 		}
 		if err := c.joinOrLeave(); err != nil && ctx.Err() == nil {
-			c.cfg.Logger.WarnContext(ctx, "topic of notices is not joined or left", "retry", membershipTick, "err", err)
+			c.cfg.Logger.WarnContext(ctx, "topic of notices is not joined or left before the next epoch", "err", err)
 		}
 	}
 }
