@@ -31,7 +31,7 @@ const (
 	deadlineStep  = 10 * time.Second // how often the deadlines are moved
 	maxLateSends  = 64               // broadcasts that wait for a place in the queue
 	bufferSize    = 8 << 10
-	gather        = 500 * time.Microsecond // frames for a member that are queued within it are sent together
+	gather        = 500 * time.Microsecond // between members, frames queued within it are sent together
 )
 
 var (

@@ -431,7 +431,7 @@ func (s *peerSwitch) encodeFrame(e cmtp2p.Envelope) (int, []byte, error) {
 	return i, append(frame, body...), nil
 }
 
-// activePeers returns the peers that are active.
+// activePeers returns the peers that are ready and running.
 func (s *peerSwitch) activePeers() []*peer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
