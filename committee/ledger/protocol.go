@@ -7,7 +7,7 @@ import (
 
 const (
 	firstVersion  = 1 // of the rules, as in the first release
-	latestVersion = 7
+	latestVersion = 8
 
 	// ProtocolVersion is the version of the rules in the first release.
 	//
