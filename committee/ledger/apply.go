@@ -6,6 +6,7 @@ func (m *Machine) begin(u *rules, s *Overlay, b Block) BlockResult {
 	x.punishDoubleSigners(b.Evidence)
 	x.examineReports()
 	updates := x.advanceEpoch(b.Time)
+	x.renewFromAccounts(x.system.Epoch != u.system.Epoch)
 	x.renewPools()
 	x.releaseStake(b.Time)
 	x.expireObjects()

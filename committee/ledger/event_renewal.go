@@ -18,14 +18,22 @@ type PoolLimited struct {
 	MostPrice uint64 // FROST per unit and epoch; 0: no price is too high
 }
 
-// PoolRenewed says that the network extended a pool and took the price from its balance.
+// PoolRenewalSet says that a pool's owner switched its renewal from the owner's account on or off.
+type PoolRenewalSet struct {
+	Pool    committee.ObjectID
+	Owner   Address
+	Monthly uint64 // FROST for each month of storage, at most; 0: off
+}
+
+// PoolRenewed says that the network extended a pool and took the price from its balance, or from its owner's
+// account.
 type PoolRenewed struct {
 	Epoch   committee.Epoch
 	Pool    committee.ObjectID
 	Owner   Address
 	End     committee.Epoch
 	Cost    uint64 // FROST
-	Balance uint64 // FROST left
+	Balance uint64 // FROST left in the pool's balance
 }
 
 // PoolNotRenewed warns that the network could not extend a pool as far as it should. If nothing changes, the
@@ -36,13 +44,14 @@ type PoolNotRenewed struct {
 	Owner   Address
 	End     committee.Epoch
 	Balance uint64 // FROST
-	Reason  string // NoBalance, NoPrice, NoCapacity or NoEpoch
+	Reason  string // NoBalance, NoPrice, NoCapacity, NoEpoch, NoFunds or NoMonthly
 }
 
 const maxReason = 64 // bytes
 
 func (PoolFunded) kind() string     { return "pool_funded" }
 func (PoolLimited) kind() string    { return "pool_limited" }
+func (PoolRenewalSet) kind() string { return "pool_renewal_set" }
 func (PoolRenewed) kind() string    { return "pool_renewed" }
 func (PoolNotRenewed) kind() string { return "pool_not_renewed" }
 
@@ -58,6 +67,12 @@ func (v *PoolLimited) listFields(c *codec) {
 	c.objectID(&v.Pool)
 	c.address(&v.Owner)
 	c.u64(&v.MostPrice)
+}
+
+func (v *PoolRenewalSet) listFields(c *codec) {
+	c.objectID(&v.Pool)
+	c.address(&v.Owner)
+	c.u64(&v.Monthly)
 }
 
 func (v *PoolRenewed) listFields(c *codec) {
@@ -85,6 +100,8 @@ func renewalEventCodec(kind string) (recordCodec[typedEvent], bool) {
 		return codecOf[typedEvent, PoolFunded](), true
 	case PoolLimited{}.kind():
 		return codecOf[typedEvent, PoolLimited](), true
+	case PoolRenewalSet{}.kind():
+		return codecOf[typedEvent, PoolRenewalSet](), true
 	case PoolRenewed{}.kind():
 		return codecOf[typedEvent, PoolRenewed](), true
 	case PoolNotRenewed{}.kind():

@@ -24,6 +24,7 @@ func (x *execution) expireObjects() {
 	for left := maxExpired; len(due) > 0 && left > 0; due = due[1:] {
 		left -= x.expireObject(due[0], left)
 	}
+	x.forgetEnds()
 }
 
 // expireObject removes an object and returns 1. For a pool, it removes at most limit objects, and returns how
@@ -83,6 +84,7 @@ func (x *execution) expirePool(id committee.ObjectID, limit int) int {
 		x.changePool(before, p) // later blocks remove the rest
 		return limit
 	}
+	x.rememberEnd(before)
 	x.dropPool(before)
 	x.emit(PoolExpired{Epoch: x.system.Epoch, Pool: id, Owner: before.Owner})
 	return len(blobs) + 1

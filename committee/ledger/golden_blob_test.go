@@ -38,6 +38,8 @@ func goldenBlobMessages() []Message {
 		FundPool{Pool: object, Amount: 0x1122334455667788},
 		UnfundPool{Pool: object, Amount: 0x1122334455667788},
 		LimitPool{Pool: object, MostPrice: 0x1122334455667788},
+		RenewPool{Pool: object, Monthly: 0x1122334455667788},
+		LabelPool{Pool: object, Label: []byte("glacier")},
 	}
 }
 
@@ -66,6 +68,7 @@ func goldenBlobEvents() []typedEvent {
 		PoolLimited{Pool: object, Owner: owner, MostPrice: 1},
 		PoolRenewed{Epoch: 1, Pool: object, Owner: owner, End: 2, Cost: 3, Balance: 4},
 		PoolNotRenewed{Epoch: 1, Pool: object, Owner: owner, End: 2, Balance: 3, Reason: NoBalance},
+		PoolRenewalSet{Pool: object, Owner: owner, Monthly: 1},
 	}
 }
 
@@ -79,6 +82,8 @@ func goldenBlobState() []entry {
 		Pool: pool.ID, Attributes: counting[[32]byte](0x90), Deposit: 0x0102030405060708, Funds: 0x1112131415161718,
 	}.In(pool)
 	pairs := []Attribute{{"empty", ""}, {"name", "glacier"}}
+	order := AutoRenewal{Pool: pool.ID, Monthly: 1, Next: 2, End: 3}
+	ended := EndedPool{Pool: pool.ID, Owner: pool.Owner, End: 1, Time: 2, Forget: 3, Label: []byte("glacier")}
 	return []entry{
 		{"blob in a pool", pooled.recordBytes()},
 		{"key of the index, in a pool", pooled.indexKey()},
@@ -87,6 +92,13 @@ func goldenBlobState() []entry {
 		{"renewal", encode(Renewal{Pool: pool.ID, Balance: 1, MostPrice: 2, Next: 3})},
 		{"key of a renewal", RenewalKey(pool.ID)},
 		{"key of the queue of renewals", (&Renewal{Pool: pool.ID, Next: 0x01020304}).indexEntries()[0].key},
+		{"automatic renewal", order.recordBytes()},
+		{"key of an automatic renewal", order.recordKey()},
+		{"key of the queue of automatic renewals", order.indexEntries()[0].key},
+		{"key of a pool's label", poolLabelKey(pool.ID)},
+		{"ended pool", ended.recordBytes()},
+		{"key of an ended pool", ended.recordKey()},
+		{"key of the queue of ended pools", ended.indexEntries()[0].key},
 		{"key of a blob in a pool", pooledKey(pool.ID, id)},
 		{"key of an owner's object", ownerKey(pool.Owner, KindPool, pool.ID)},
 		{"certificate", encode(endorsement{Signers: []byte{1, 2}, Signature: bls.Signature(bytes.Repeat([]byte{0x5a}, bls.SignatureSize))})},

@@ -126,6 +126,10 @@ func messageCodec(kind byte) (recordCodec[Message], bool) {
 		return codecOf[Message, UnfundPool](), true
 	case kindLimitPool:
 		return codecOf[Message, LimitPool](), true
+	case kindRenewPool:
+		return codecOf[Message, RenewPool](), true
+	case kindLabelPool:
+		return codecOf[Message, LabelPool](), true
 	case kindRegisterNode:
 		return codecOf[Message, RegisterNode](), true
 	case kindUpdateNode:

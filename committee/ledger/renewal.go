@@ -90,6 +90,7 @@ func (x *execution) changeRenewal(p Pool, change func(*Renewal)) Renewal {
 
 // dropRenewal removes the renewal of a pool. The rest of the balance goes to the pool's owner.
 func (x *execution) dropRenewal(p Pool) {
+	x.dropOwnerRecords(p)
 	if x.version < RenewalVersion {
 		return
 	}
@@ -107,6 +108,7 @@ func (x *execution) dropRenewal(p Pool) {
 
 // postponeRenewal makes the network look at a pool later, after its end has moved.
 func (x *execution) postponeRenewal(p Pool) {
+	x.postponeAutoRenewal(p)
 	if x.version < RenewalVersion || x.state.Get(RenewalKey(p.ID)) == nil {
 		return
 	}

@@ -81,6 +81,11 @@ import (
 //	2a 02                               epoch(4): the last one in which the time for reports was over
 //	2a 03 height(8) node(32)            nothing: when to look at a member's report
 //	2b epoch(4) blob ID(32)             one byte: a certified blob that was deleted in an epoch, until some blocks after it
+//	32 00 pool(32)                      AutoRenewal: the order to extend a pool from its owner's account
+//	32 01 epoch(4) end(4) pool(32)      nothing: the orders that the network looks at in an epoch
+//	32 02 pool(32)                      label: by which its owner knows a pool
+//	32 03 owner(32) ^end(4) pool(32)    EndedPool: a pool with a label that has ended, latest first
+//	32 04 epoch(4) pool(32)             the key of an EndedPool that is forgotten in an epoch
 const (
 	keyParams byte = iota + 1
 	keySystem
@@ -128,6 +133,8 @@ const (
 
 	keyAudit   byte = 0x2a
 	keyDeleted byte = 0x2b
+
+	keyPoolLife byte = 0x32
 )
 
 // Params are the parameters of the network. ChainID and Shards never change. Capacity and the two prices follow

@@ -69,6 +69,7 @@ func (m BurnFunds) apply(x *execution) *Error {
 
 // TransferObject gives one of the sender's objects to another account. It may be a storage resource, a blob
 // object that is neither shared nor in a pool, a pool with the blobs in it, or a stake. It must not have ended.
+// A pool loses its label, and is no longer renewed from an account.
 type TransferObject struct {
 	Object Ref
 	To     Address // not the zero address
@@ -117,6 +118,7 @@ func (x *execution) changeOwner(kind ObjectKind, r Ref, to Address) *Error {
 		}
 		p := before
 		p.Owner = to
+		x.dropOwnerRecords(before)
 		x.changePool(before, p)
 	case KindStake:
 		before, err := x.ownedStake(r)

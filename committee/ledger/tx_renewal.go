@@ -120,3 +120,71 @@ func (m LimitPool) apply(x *execution) *Error {
 	}
 	return nil
 }
+
+// These kinds of messages came with version 8 of the rules.
+const (
+	kindRenewPool byte = 150
+	kindLabelPool byte = 151
+)
+
+// RenewPool lets the network extend one of the sender's pools from the sender's account. In each epoch, and at
+// once, the network buys what is missing of Params.AutoRenewedEpochs, which is half a year. It buys only while a
+// month of the pool costs at most Monthly, and at no higher price than LimitPool allows. It leaves the account its
+// deposit. The pool's own balance is the reserve: the network takes from it only shortly before the end. The
+// renewal ends when the pool is transferred.
+type RenewPool struct {
+	Pool    Ref
+	Monthly uint64 // FROST for each month of storage, at most; 0 switches the renewal off
+}
+
+func (RenewPool) kind() byte { return kindRenewPool }
+
+func (RenewPool) sinceVersion() uint64 { return AutoRenewalVersion }
+
+func (RenewPool) work() uint64 { return workPlain + workEpochs(maxEpochsAhead) }
+
+func (m *RenewPool) listFields(c *codec) {
+	m.Pool.listFields(c)
+	c.u64(&m.Monthly)
+}
+
+func (m RenewPool) apply(x *execution) *Error {
+	p, err := x.ownedPool(m.Pool)
+	if err != nil {
+		return err
+	}
+	x.setAutoRenewal(p, m.Monthly)
+	x.emit(PoolRenewalSet{Pool: p.ID, Owner: p.Owner, Monthly: m.Monthly})
+	if m.Monthly > 0 {
+		x.renewFromAccount(p)
+	}
+	return nil
+}
+
+// LabelPool gives one of the sender's pools a label by which its owner knows it, such as an encrypted name. When a
+// pool with a label ends, the ledger remembers the label and the date for as many epochs as the pool has lasted,
+// and for at least 8. The label is removed when the pool is transferred or destroyed.
+type LabelPool struct {
+	Pool  Ref
+	Label []byte // at most 96 bytes; none removes the label
+}
+
+func (LabelPool) kind() byte { return kindLabelPool }
+
+func (LabelPool) sinceVersion() uint64 { return AutoRenewalVersion }
+
+func (LabelPool) work() uint64 { return 2 * workPlain } // also for the record of the end
+
+func (m *LabelPool) listFields(c *codec) {
+	m.Pool.listFields(c)
+	c.bytes(&m.Label, maxPoolLabel)
+}
+
+func (m LabelPool) apply(x *execution) *Error {
+	p, err := x.ownedPool(m.Pool)
+	if err != nil {
+		return err
+	}
+	x.setPoolLabel(p.ID, m.Label)
+	return nil
+}

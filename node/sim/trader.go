@@ -48,6 +48,10 @@ func (t *randomTrader) nextMessages(r ledger.Reader) []ledger.Message {
 	case ledger.KindBlob:
 		return t.withBlob(pick())
 	case ledger.KindPool:
+		if sys, _ := ledger.ReadSystem(r); sys.Version() >= ledger.AutoRenewalVersion && t.dice.IntN(8) == 0 {
+			this, monthly := pick(), t.dice.Uint64N(3)*t.dice.Uint64N(1<<40)
+			return []ledger.Message{ledger.RenewPool{Pool: this, Monthly: monthly}, ledger.LabelPool{Pool: this, Label: []byte("traded")}}
+		}
 		return t.withPool(pick())
 	case ledger.KindStake:
 		return t.withStake(pick(), pick())

@@ -90,6 +90,7 @@ type Books struct {
 	stakes     *table[committee.ObjectID, stakeRecord]
 	revenues   *table[committee.Epoch, epochRevenue]
 	renewals   *table[committee.ObjectID, renewal]
+	orders     *table[committee.ObjectID, renewalOrder]
 	partings   *table[committee.ObjectID, uint64] // deposits of storage that was split off from other storage
 	accused    *table[accused, accusation]
 	said       *table[committee.NodeID, saidRecord]
@@ -118,7 +119,7 @@ type committeeMember struct {
 
 func (b *Books) tables() []reversible {
 	return []reversible{
-		b.accounts, b.storages, b.blobs, b.pools, b.nodes, b.funds, b.stakes, b.revenues, b.renewals, b.partings, b.accused, b.said, b.reviews, b.invalid, b.handing,
+		b.accounts, b.storages, b.blobs, b.pools, b.nodes, b.funds, b.stakes, b.revenues, b.renewals, b.orders, b.partings, b.accused, b.said, b.reviews, b.invalid, b.handing,
 		b.policies, b.offers, b.readers, b.purchases, b.levels, b.announced, b.gifts,
 	}
 }
@@ -141,6 +142,7 @@ func New(genesis []byte, r ledger.Reader) (*Books, error) {
 		revenues: newTable[committee.Epoch, epochRevenue](), renewals: newTable[committee.ObjectID, renewal](), partings: newTable[committee.ObjectID, uint64](), accused: newTable[accused, accusation](), said: newTable[committee.NodeID, saidRecord](), lost: map[committee.NodeID]committee.Epoch{}, reviews: newTable[review, reviewed](), invalid: newTable[shard.BlobID, bool](), handing: newTable[shard.Index, committee.NodeID](),
 		policies: newTable[committee.ObjectID, policyRecord](), offers: newTable[listName, ledger.Offer](), readers: newTable[readerName, []accessTime](), purchases: newTable[readerName, ledger.Purchase](),
 		levels: newTable[committee.ObjectID, ledger.AuditLevel](), announced: newTable[announcement, ledger.Address](), gifts: newTable[giftName, ledger.Purchase](),
+		orders:     newTable[committee.ObjectID, renewalOrder](),
 		committees: map[committee.Epoch][]committeeMember{}, pasts: map[committee.Epoch]past{},
 	}
 	for _, a := range g.Accounts {

@@ -22,6 +22,7 @@ const (
 	atStake   byte = 0x17
 	atRenewal byte = 0x1e
 	atPolicy  byte = 0x21
+	atOrder   byte = 0x32
 )
 
 // compareEntries compares every entry that the books or the ledger have changed.
@@ -45,6 +46,8 @@ func (b *Books) compareEntries(r ledger.Reader, changed [][]byte) {
 			b.funds.changed[committee.NodeID(rest[:32])] = true
 		case key[0] == atRenewal && rest[0] == 0:
 			b.renewals.changed[committee.ObjectID(rest[1:])] = true
+		case key[0] == atOrder && rest[0] == 0:
+			b.orders.changed[committee.ObjectID(rest[1:])] = true
 		case key[0] == atPolicy:
 			b.policies.changed[committee.ObjectID(rest)] = true
 		case key[0] == atStake:
@@ -53,6 +56,7 @@ func (b *Books) compareEntries(r ledger.Reader, changed [][]byte) {
 	}
 	b.compareTotals(r)
 	b.compareOwned(r)
+	b.compareOrders(r)
 	b.compareNodes(r)
 	b.comparePolicies(r)
 	b.compareLevels(r)

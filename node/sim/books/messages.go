@@ -85,6 +85,7 @@ func (x *txExecution) transferObject(id committee.ObjectID, to ledger.Address) l
 			return c
 		}
 		p.owner = to
+		x.orders.drop(id)
 		x.pools.set(id, p)
 	case x.stakes.has(id):
 		s := x.stakes.get(id)

@@ -36,6 +36,9 @@ func (b *Books) scheduleRenewal(id committee.ObjectID, r renewal) {
 func (b *Books) setPool(id committee.ObjectID, p poolRecord) {
 	moved := b.pools.get(id).end != p.end
 	b.pools.set(id, p)
+	if moved && b.orders.has(id) {
+		b.scheduleOrder(id, b.orders.get(id).monthly)
+	}
 	if moved && b.renewals.has(id) {
 		b.scheduleRenewal(id, b.renewals.get(id))
 	}
@@ -49,6 +52,7 @@ func (b *Books) dropPool(id committee.ObjectID) {
 	if b.renewals.has(id) {
 		b.renewals.drop(id)
 	}
+	b.orders.drop(id)
 	b.returnPart(id, b.pools.get(id).owner)
 	b.pools.drop(id)
 }
@@ -89,7 +93,7 @@ func (b *Books) renewPool(id committee.ObjectID) {
 	if p.end > start {
 		b.addSettledRevenue(b.epoch, fee)
 		r.balance -= cost + fee
-		b.pools.set(id, p)
+		b.setPool(id, p)
 	}
 	b.scheduleRenewal(id, r)
 }
@@ -127,6 +131,11 @@ func (x *txExecution) doRenewals(m ledger.Message) ledger.Code {
 		r := x.renewals.get(id)
 		r.mostPrice = m.MostPrice
 		x.scheduleRenewal(id, r)
+	case ledger.RenewPool:
+		return x.orderRenewal(x.resolveRef(m.Pool), m.Monthly)
+	case ledger.LabelPool:
+		_, c := x.ownPool(x.resolveRef(m.Pool))
+		return c
 	default:
 		return x.doNodes(m)
 	}

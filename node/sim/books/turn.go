@@ -29,7 +29,7 @@ func (b *Books) beginBlock(block ledger.Block, said []ledger.Event, r ledger.Rea
 		b.closeHandover()
 	}
 	b.settleHandover(block.Time)
-	cut := b.cut == b.epoch
+	before, cut := b.epoch, b.cut == b.epoch
 	if b.phase == ledger.PhaseSettled && (cut || block.Time >= b.settled+b.params.EpochDuration/2) {
 		b.noteNextCommittee(r)
 	}
@@ -45,6 +45,7 @@ func (b *Books) beginBlock(block ledger.Block, said []ledger.Event, r ledger.Rea
 		b.started = block.Time
 		b.settleHandover(block.Time)
 	}
+	b.renewFromAccounts(b.epoch != before)
 	b.renewPools()
 	b.releaseStake(block.Time)
 	b.removeExpired()
