@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/floe-storage/floe/shard/bcs"
 )
@@ -14,6 +15,9 @@ import (
 //	1 random   16   one file; says nothing to the rules
 //	2 object   32   a blob object of the ledger, for the rule "blob owner"
 //	3 day      u64  all files of a day, for the rule "subscription"; the day's start in ms since 1970
+//
+// Some files of a day have a named day: 2 ‖ "floe/day" ‖ the day's start u64 ‖ name 16. It has the form of an object, so
+// that programs which know only the three kinds open such files, too.
 type Resource string
 
 const (
@@ -25,6 +29,10 @@ const (
 	daySize    = 8
 	dayLength  = 24 * 60 * 60 * 1000 // ms
 
+	namedDayPrefix = string(rune(kindObject)) + "floe/day"
+
+	// NameSize is the size of the name in a [NamedDayResource], in bytes.
+	NameSize = 16
 	// MaxResource is the size of the longest resource, in bytes.
 	MaxResource = 1 + 32
 )
@@ -50,6 +58,12 @@ func DayResource(at uint64) Resource {
 	return Resource(binary.LittleEndian.AppendUint64([]byte{kindDay}, at-at%dayLength))
 }
 
+// NamedDayResource returns a resource that stands for some files of a day. Rules treat it like the [DayResource], but each
+// name has another key.
+func NamedDayResource(at uint64, name [NameSize]byte) Resource {
+	return Resource(namedDayPrefix) + DayResource(at)[1:] + Resource(name[:])
+}
+
 // ParseResource returns b as a resource. If it is none, the error is [ErrResource].
 func ParseResource(b []byte) (Resource, error) {
 	r := Resource(b)
@@ -62,18 +76,26 @@ func ParseResource(b []byte) (Resource, error) {
 
 // Object returns the blob object that the resource names, if it names one.
 func (r Resource) Object() (ID, bool) {
-	if len(r) != 1+len(ID{}) || r[0] != kindObject {
+	if len(r) != 1+len(ID{}) || r[0] != kindObject || r.isNamedDay() {
 		return ID{}, false
 	}
 	return ID([]byte(r[1:])), true
 }
 
+func (r Resource) isNamedDay() bool {
+	return len(r) == len(namedDayPrefix)+daySize+NameSize && strings.HasPrefix(string(r), namedDayPrefix)
+}
+
 // Day returns the day that the resource names, if it names one: from begin on and before end, in ms since 1970.
 func (r Resource) Day() (begin, end uint64, ok bool) {
-	if len(r) != 1+daySize || r[0] != kindDay {
+	switch {
+	case r.isNamedDay():
+		begin = binary.LittleEndian.Uint64([]byte(r[len(namedDayPrefix):]))
+	case len(r) == 1+daySize && r[0] == kindDay:
+		begin = binary.LittleEndian.Uint64([]byte(r[1:]))
+	default:
 		return 0, 0, false
 	}
-	begin = binary.LittleEndian.Uint64([]byte(r[1:]))
 	return begin, begin + dayLength, begin%dayLength == 0 && begin+dayLength > begin
 }
 

@@ -8,6 +8,7 @@ func goldenMarketMessages() []Message {
 		SetOffer{Policy: Object(policy), List: 0x0102, Price: 0x03, Period: 0x04, About: "songs"},
 		BuyAccess{Policy: policy, List: 0x0102, Periods: 0x03, Period: 0x04, MaxPrice: 0x05},
 		GiveAccess{BuyAccess{Policy: policy, List: 0x0102, Periods: 0x03, Period: 0x04, MaxPrice: 0x05}, counting[Address](0x70)},
+		RequireRule{Policy: policy, Version: 0x03},
 		GrantAccess{Policy: Object(policy), List: 0x0102, Until: 0x03, Accounts: []Address{counting[Address](0x70)}},
 		ReportReleases{Node: counting[committee.NodeID](0x90), Epoch: 0x03, Count: 0x04, Root: counting[[32]byte](0x20)},
 	}

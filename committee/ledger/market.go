@@ -76,6 +76,8 @@ const (
 	marketAccess
 	marketPurchase
 	marketReleases // what nodes have released
+	marketRevocation
+	marketSold
 )
 
 func offerPrefix(id committee.ObjectID) []byte {
@@ -193,7 +195,7 @@ func (x *execution) putAccess(p *Policy, list uint16, a Address, until uint64, b
 			now.Until = max(until, before.Until)
 		}
 	} else if before, has = FindAccess(x.state, p.ID, list, a, 0, Forever); has { // it has ended
-		has = !before.Bought || !sellsDays(p.Rule, list)
+		has = !before.Bought || !x.hasSoldDays(*p, list)
 	}
 	if has && len(member) > 0 {
 		x.state.Delete(accessKey(p.ID, list, a, before.Until))
@@ -217,9 +219,9 @@ func (x *execution) dropAccesses(p *Policy, list uint16, a Address) *Error {
 	}
 	prefix := accessPrefix(p.ID, list, a)
 	var keys [][]byte
-	kept := false
+	kept, soldDays := false, x.hasSoldDays(*p, list)
 	fault := ascendRecords(x.state, prefix, 8, "access", func(rest []byte, access Access) bool {
-		kept = access.Bought && (sellsDays(p.Rule, list) || !x.mayHaveEnded(binary.BigEndian.Uint64(rest)))
+		kept = access.Bought && (soldDays || !x.mayHaveEnded(binary.BigEndian.Uint64(rest)))
 		keys = append(keys, slices.Concat(prefix, rest))
 		return !kept
 	})
@@ -249,10 +251,16 @@ func (x *execution) requireBuyersKept(p Policy, rule []byte) *Error {
 	if err != nil {
 		return refuseDamaged(err)
 	}
+	if x.version >= soldVersion {
+		return x.keepSold(p, next)
+	}
 	var refusal *Error
 	if err := AscendOffers(x.state, p.ID, func(list uint16, o Offer) bool {
-		if o.Sales > 0 && (!x.mayHaveEnded(o.Until) && !next.AllowsAllIn(policy.List(list)) && !next.AllowsAllIn(policy.Subscription(list)) ||
-			sellsDays(p.Rule, list) && !next.AllowsAllIn(policy.Subscription(list))) {
+		keepsSubscribers := next.AllowsAllIn(policy.Subscription(list))
+		keepsMembers := keepsSubscribers || next.AllowsAllIn(policy.List(list))
+		cutsPaidAccess := !x.mayHaveEnded(o.Until) && !keepsMembers
+		cutsBackIssues := sellsDays(p.Rule, list) && !keepsSubscribers
+		if o.Sales > 0 && (cutsPaidAccess || cutsBackIssues) {
 			refusal = refuse(CodeBought, "accounts have paid to be in list %d of policy %v, and the new rule does not let all of them read", list, p.ID)
 		}
 		return refusal == nil
@@ -270,6 +278,9 @@ func (x *execution) removeOffers(id committee.ObjectID) *Error {
 	}
 	for _, list := range lists {
 		x.state.Delete(offerKey(id, list))
+		if x.version >= soldVersion {
+			x.state.Delete(soldKey(id, list))
+		}
 	}
 	return nil
 }

@@ -9,6 +9,8 @@ const (
 	kindReportReleases byte = 97
 
 	kindGiveAccess byte = 125
+
+	kindRequireRule byte = 170
 )
 
 // marketMessageCodec is messageCodec for the kinds above.
@@ -22,6 +24,8 @@ func marketMessageCodec(kind byte) (recordCodec[Message], bool) {
 		return codecOf[Message, GrantAccess](), true
 	case kindGiveAccess:
 		return codecOf[Message, GiveAccess](), true
+	case kindRequireRule:
+		return codecOf[Message, RequireRule](), true
 	case kindReportReleases:
 		return codecOf[Message, ReportReleases](), true
 	}

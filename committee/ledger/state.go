@@ -73,6 +73,8 @@ import (
 //	25 01 policy(32) list(2) address(32) until(8)  Access: when an account is in a list, if not for ever
 //	25 02 address(32) policy(32) list(2)  Purchase: what an account has paid
 //	25 03 node(32) epoch(4)             ReleaseReport: commits to the keys that a node has released
+//	25 04 policy(32)                    height(8): when its admin may last have taken access away
+//	25 05 policy(32) list(2)            soldAccess: what the buyers of a list may count on
 //	26 00 policy(32)                    AuditLevel(1): of a policy; 00: the network's
 //	26 01                               AuditLevel(1): of all other policies; if missing, LevelRoot
 //	26 02 epoch(4) policy(32) name(32)  AnnouncedRelease: a key that a reader has announced to ask for

@@ -90,7 +90,8 @@ func (x *execution) depositRecords(p *Policy, bytes uint64) *Error {
 // BuyAccess pays for access to the files of a policy. The sender is in the list from this block on, for ever or for the
 // periods that it pays. If it has access already, the new periods follow. The admin of the policy gets the price, less
 // the deposit for new records, and cannot take the access back before it ends. The offer must have the same period as
-// the message, and cost no more than MaxPrice.
+// the message, and cost no more than MaxPrice. Since version 8 of the rules, the policy's rule must let everybody in the
+// list read; see also [RequireRule].
 type BuyAccess struct {
 	Policy   committee.ObjectID
 	List     uint16
@@ -131,6 +132,9 @@ func (x *execution) buyAccess(m BuyAccess, reader Address) (sold AccessBought, r
 	if err != nil || o.Price == 0 {
 		return sold, refuse(CodeNotFound, "list %d of policy %v is not for sale", m.List, p.ID)
 	}
+	if refusal := requireSellable(p, m.List); x.version >= soldVersion && refusal != nil {
+		return sold, refusal
+	}
 	if o.Period != m.Period {
 		return sold, refuse(CodeBadOffer, "the price pays for %d ms now, not for %d", o.Period, m.Period)
 	}
@@ -169,6 +173,9 @@ func (x *execution) buyAccess(m BuyAccess, reader Address) (sold AccessBought, r
 	p.Deposit += deposit
 	if refusal := x.creditAccount(p.Admin, price-deposit); refusal != nil {
 		return sold, refusal
+	}
+	if x.version >= soldVersion {
+		x.state.Set(soldKey(p.ID, m.List), encode(x.readSold(p, m.List).withSale(p.Rule, m.List, access.Until)))
 	}
 	o.Sales, o.Income, o.Until = o.Sales+1, o.Income+price, max(o.Until, access.Until)
 	x.state.Set(PolicyKey(p.ID), encode(p))
@@ -245,6 +252,9 @@ func (m GrantAccess) apply(x *execution) *Error {
 	}
 	if refusal := x.depositRecords(&p, bytes); refusal != nil {
 		return refusal
+	}
+	if mayExcludeMembers(p.Rule) {
+		x.noteRevocation(p.ID)
 	}
 	x.emit(AccessGranted{Policy: p.ID, List: m.List, Accounts: uint32(len(m.Accounts)), Until: m.Until})
 	return nil

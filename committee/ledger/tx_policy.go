@@ -64,7 +64,8 @@ func (x *execution) checkRule(rule []byte) *Error {
 
 // ChangePolicy changes the rule of one of the sender's policies, gives the policy to another admin, or freezes it. The
 // policy must not be frozen. Files that were encrypted under the policy follow the new rule at once. Since version 5 of the
-// rules, accounts that have paid for access must still be able to read.
+// rules, accounts that have paid for access must still be able to read. Since version 8, they must read the same files:
+// "list 1" cannot become "subscription 1" while somebody has paid for all files.
 type ChangePolicy struct {
 	Policy Ref
 	Rule   []byte  // empty: keep the rule
@@ -111,6 +112,9 @@ func (m ChangePolicy) apply(x *execution) *Error {
 		p.Admin = m.Admin
 	}
 	p.Frozen = m.Freeze
+	if p.Version != before.Version || p.Admin != before.Admin {
+		x.noteRevocation(p.ID)
+	}
 	if err := x.replacePolicy(before, &p); err != nil {
 		return err
 	}
@@ -166,6 +170,9 @@ func (m ChangePolicyList) apply(x *execution) *Error {
 	if err := x.replacePolicy(before, &p); err != nil {
 		return err
 	}
+	if len(m.Remove) > 0 || mayExcludeMembers(p.Rule) {
+		x.noteRevocation(p.ID)
+	}
 	x.emit(PolicyListChanged{Policy: p.ID, List: m.List, Added: uint32(len(m.Add)), Removed: uint32(len(m.Remove))})
 	return nil
 }
@@ -200,6 +207,9 @@ func (m DeletePolicy) apply(x *execution) *Error {
 	x.state.Delete(PolicyKey(p.ID))
 	x.state.Delete(adminKey(p.Admin, p.ID))
 	x.state.Delete(policyLevelKey(p.ID))
+	if x.version >= revocationVersion {
+		x.state.Delete(revocationKey(p.ID))
+	}
 	x.emit(PolicyDeleted{Policy: p.ID, Admin: p.Admin})
 	return x.creditAccount(x.sender, p.Deposit)
 }

@@ -47,6 +47,9 @@ func (t *randomTrader) tradeAccess(r ledger.Reader) []ledger.Message {
 	if now, _ := ledger.ReadSystem(r); now.KnowsGifts() && t.dice.IntN(3) == 0 { // it exists
 		return []ledger.Message{ledger.GiveAccess{Buy: buy, Reader: friend}}
 	}
+	if now, _ := ledger.ReadSystem(r); now.KnowsRequireRule() && t.dice.IntN(3) == 0 { // it exists
+		return []ledger.Message{ledger.RequireRule{Policy: id, Version: 1}, buy}
+	}
 	return []ledger.Message{buy}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floe-storage/floe/access/policy"
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/config"
 	"github.com/floe-storage/floe/cmd/floe/ledgercmd"
@@ -205,6 +206,8 @@ func (p buyOrder) priceOf(offer ledger.Offer, forever bool, balance uint64) (uin
 
 // planOrder implements [ledgercmd.Planner].
 func (p buyOrder) planOrder(ctx context.Context, s *client.Session) (ledgercmd.Order, error) {
+	var sold ledger.Policy
+	var system ledger.System
 	var offer ledger.Offer
 	var payer ledger.Account
 	var forever bool // the reader has access that does not end
@@ -213,8 +216,11 @@ func (p buyOrder) planOrder(ctx context.Context, s *client.Session) (ledgercmd.O
 		reader = *p.reader
 	}
 	if err := s.Ledger.View(ctx, func(r ledger.Reader, _ uint64) (err error) {
-		if _, err = ledger.ReadPolicy(r, p.policy); err != nil {
+		if sold, err = ledger.ReadPolicy(r, p.policy); err != nil {
 			return cli.WithHint(err, "check the ID and the network: the owner of the files knows them")
+		}
+		if system, err = ledger.ReadSystem(r); err != nil {
+			return err
 		}
 		offer, err = ledger.ReadOffer(r, p.policy, p.list)
 		if refusal, ok := errors.AsType[*ledger.Error](err); err != nil && (!ok || refusal.Code != ledger.CodeNotFound) {
@@ -230,6 +236,10 @@ func (p buyOrder) planOrder(ctx context.Context, s *client.Session) (ledgercmd.O
 	if err != nil {
 		return ledgercmd.Order{}, err
 	}
+	limit, err := p.describeLimit(sold)
+	if err != nil {
+		return ledgercmd.Order{}, err
+	}
 	buy := ledger.BuyAccess{Policy: p.policy, List: p.list, Periods: p.periods, Period: offer.Period, MaxPrice: cmp.Or(p.maxPrice, price)}
 	order := ledgercmd.Order{
 		Does: fmt.Sprintf("buy access to policy %v, %s", p.policy, describe.Offer(offer)), Next: "floe read BLOB opens its files", Messages: []ledger.Message{buy},
@@ -238,5 +248,24 @@ func (p buyOrder) planOrder(ctx context.Context, s *client.Session) (ledgercmd.O
 		order.Does += fmt.Sprintf(", for %v", *p.reader)
 		order.Next, order.Messages = "that account can open its files now", []ledger.Message{ledger.GiveAccess{Buy: buy, Reader: *p.reader}}
 	}
+	order.Does += limit
+	if system.KnowsRequireRule() {
+		order.Messages = append([]ledger.Message{ledger.RequireRule{Policy: sold.ID, Version: sold.Version}}, order.Messages...)
+	}
 	return order, nil
+}
+
+// describeLimit says which files a buyer gets, if not all. It refuses a list whose members may not read.
+func (p buyOrder) describeLimit(sold ledger.Policy) (string, error) {
+	rule, err := policy.Parse(sold.Rule)
+	switch {
+	case err != nil:
+		return "", err
+	case rule.AllowsAllIn(policy.List(p.list)):
+		return "", nil
+	case rule.AllowsAllIn(policy.Subscription(p.list)):
+		return " (only the files of the days that you pay for)", nil
+	}
+	refusal := &ledger.Error{Code: ledger.CodeBadOffer, Info: fmt.Sprintf("the rule of policy %v does not let everybody in list %d read", p.policy, p.list)}
+	return "", cli.WithHint(refusal, "nothing was paid; the policy's admin has to change the rule first")
 }

@@ -108,6 +108,7 @@ type Books struct {
 	levels     *table[committee.ObjectID, ledger.AuditLevel] // that admins have set
 	announced  *table[announcement, ledger.Address]          // the keys that readers have said they will ask for
 	gifts      *table[giftName, ledger.Purchase]
+	sold       *table[listName, soldFiles]
 	faults     []string
 }
 
@@ -120,7 +121,7 @@ type committeeMember struct {
 func (b *Books) tables() []reversible {
 	return []reversible{
 		b.accounts, b.storages, b.blobs, b.pools, b.nodes, b.funds, b.stakes, b.revenues, b.renewals, b.orders, b.partings, b.accused, b.said, b.reviews, b.invalid, b.handing,
-		b.policies, b.offers, b.readers, b.purchases, b.levels, b.announced, b.gifts,
+		b.policies, b.offers, b.readers, b.purchases, b.levels, b.announced, b.gifts, b.sold,
 	}
 }
 
@@ -142,6 +143,7 @@ func New(genesis []byte, r ledger.Reader) (*Books, error) {
 		revenues: newTable[committee.Epoch, epochRevenue](), renewals: newTable[committee.ObjectID, renewal](), partings: newTable[committee.ObjectID, uint64](), accused: newTable[accused, accusation](), said: newTable[committee.NodeID, saidRecord](), lost: map[committee.NodeID]committee.Epoch{}, reviews: newTable[review, reviewed](), invalid: newTable[shard.BlobID, bool](), handing: newTable[shard.Index, committee.NodeID](),
 		policies: newTable[committee.ObjectID, policyRecord](), offers: newTable[listName, ledger.Offer](), readers: newTable[readerName, []accessTime](), purchases: newTable[readerName, ledger.Purchase](),
 		levels: newTable[committee.ObjectID, ledger.AuditLevel](), announced: newTable[announcement, ledger.Address](), gifts: newTable[giftName, ledger.Purchase](),
+		sold: newTable[listName, soldFiles](),
 		orders:     newTable[committee.ObjectID, renewalOrder](),
 		committees: map[committee.Epoch][]committeeMember{}, pasts: map[committee.Epoch]past{},
 	}

@@ -42,7 +42,8 @@ func (x *txExecution) applyMessage(m ledger.Message) ledger.Code {
 	case ledger.FulfillOrder:
 		x.order, x.placed = &m.Order, m.First
 		return refuseUnless(x.height <= m.Order.Expiry, ledger.CodeOrderExpired)
-	case ledger.CreatePolicy, ledger.ChangePolicy, ledger.ChangePolicyList, ledger.DeletePolicy, ledger.SetOffer, ledger.BuyAccess, ledger.GiveAccess, ledger.GrantAccess:
+	case ledger.CreatePolicy, ledger.ChangePolicy, ledger.ChangePolicyList, ledger.DeletePolicy, ledger.SetOffer, ledger.BuyAccess, ledger.GiveAccess, ledger.GrantAccess,
+		ledger.RequireRule:
 		return x.doPolicy(m)
 	case ledger.SetAuditLevel:
 		return x.setLevel(x.resolveRef(m.Policy), m.Level)

@@ -26,6 +26,7 @@ type policyRecord struct {
 	members uint32
 	frozen  bool
 	rule    string // a policy.Expression
+	version uint32
 }
 
 func (p policyRecord) size() uint64 {
@@ -70,12 +71,14 @@ func spanNow(spans []accessTime, now uint64) int {
 func (x *txExecution) doPolicy(m ledger.Message) ledger.Code {
 	switch m := m.(type) {
 	case ledger.CreatePolicy:
-		p := policyRecord{admin: x.sender, frozen: m.Frozen, rule: string(m.Rule)}
+		p := policyRecord{admin: x.sender, frozen: m.Frozen, rule: string(m.Rule), version: 1}
 		id := x.nextObjectID()
 		if c := firstRefusal(x.checkRule(p.rule), x.listForever(&p, listName{id, 1}, m.Members)); c != ledger.CodeOK {
 			return c
 		}
 		return x.replacePolicy(id, 0, p)
+	case ledger.RequireRule:
+		return firstRefusal(refuseUnless(x.policies.has(m.Policy), ledger.CodeNotFound), refuseUnless(x.policies.get(m.Policy).version == m.Version, ledger.CodeBadOffer))
 	case ledger.BuyAccess:
 		return x.buyAccess(m, x.sender)
 	case ledger.GiveAccess:
@@ -100,6 +103,7 @@ func (x *txExecution) doPolicy(m ledger.Message) ledger.Code {
 		for list := range x.offers.rows {
 			if list.policy == id {
 				x.offers.drop(list)
+				x.sold.drop(list)
 			}
 		}
 		x.levels.drop(id)
@@ -132,6 +136,37 @@ func sellsDays(rule string, list uint16) bool {
 	e, _ := policy.Parse([]byte(rule)) // as above
 	_, days := letsRead(rule, list)
 	return days && e.Uses(policy.KindSubscription)
+}
+
+// sellsAll reports whether buyers can read all files while their access lasts.
+func sellsAll(rule string, list uint16) bool {
+	e, _ := policy.Parse([]byte(rule)) // as above
+	return e.AllowsAllIn(policy.List(list))
+}
+
+// soldVersion is the version since which the ledger remembers what a list has sold.
+const soldVersion = 8
+
+// soldFiles is what the buyers of a list may count on: all files until a time, and the files of their days.
+type soldFiles struct {
+	allUntil uint64
+	days     bool
+}
+
+func (s soldFiles) withSale(rule string, list uint16, until uint64) soldFiles {
+	if sellsAll(rule, list) {
+		s.allUntil = max(s.allUntil, until)
+	}
+	s.days = s.days || sellsDays(rule, list)
+	return s
+}
+
+// soldOf returns what a list has sold. If nobody has noted that, it follows from the rule.
+func (x *txExecution) soldOf(list listName, rule string) soldFiles {
+	if o := x.offers.get(list); o.Sales > 0 && !x.sold.has(list) {
+		return soldFiles{}.withSale(rule, list.number, o.Until)
+	}
+	return x.sold.get(list)
 }
 
 // stateDeposit returns the deposit for bytes in the state.
@@ -196,7 +231,7 @@ func (x *txExecution) extendSpan(p *policyRecord, name readerName, until uint64,
 		if now.bought {
 			now.until = max(until, was.until)
 		}
-	} else if len(spans) > 0 && (!spans[0].bought || !sellsDays(p.rule, name.list.number)) {
+	} else if len(spans) > 0 && (!spans[0].bought || !x.soldOf(name.list, p.rule).days) {
 		i = 0 // nobody needs the old one
 	}
 	if i == len(spans) || spans[i].unrecorded {
@@ -217,12 +252,22 @@ func (x *txExecution) changePolicy(id committee.ObjectID, m ledger.ChangePolicy)
 			return c
 		}
 		for list, o := range x.offers.rows {
+			if list.policy != id || o.Sales == 0 {
+				continue
+			}
+			sold := x.soldOf(list, p.rule)
 			now, days := letsRead(string(m.Rule), list.number)
-			if list.policy == id && o.Sales > 0 && (o.Until > x.time && !now || sellsDays(p.rule, list.number) && !days) {
+			cutsAccess := o.Until > x.time && !now
+			if x.version >= soldVersion {
+				cutsAccess = sold.allUntil > x.time && !sellsAll(string(m.Rule), list.number)
+				x.sold.set(list, sold)
+			}
+			if cutsAccess || sold.days && !days {
 				return ledger.CodeBought
 			}
 		}
 		p.rule = string(m.Rule)
+		p.version++
 	}
 	if m.Admin != (ledger.Address{}) {
 		p.admin = m.Admin
@@ -243,7 +288,7 @@ func (x *txExecution) changeList(id committee.ObjectID, m ledger.ChangePolicyLis
 			return ledger.CodeNotFound
 		}
 		if slices.ContainsFunc(x.readers.get(name), func(s accessTime) bool {
-			return s.bought && (sellsDays(p.rule, m.List) || s.until > x.time)
+			return s.bought && (x.soldOf(name.list, p.rule).days || s.until > x.time)
 		}) {
 			return ledger.CodeBought
 		}
@@ -304,6 +349,9 @@ func (x *txExecution) buyAccess(m ledger.BuyAccess, reader ledger.Address) ledge
 	if o.Price == 0 {
 		return ledger.CodeNotFound
 	}
+	if sells, _ := letsRead(p.rule, m.List); x.version >= soldVersion && !sells {
+		return ledger.CodeBadOffer
+	}
 	if o.Period != m.Period || m.Periods == 0 || o.Period == 0 && m.Periods > 1 || price/o.Price != uint64(m.Periods) || price > m.MaxPrice {
 		return ledger.CodeBadOffer
 	}
@@ -336,6 +384,9 @@ func (x *txExecution) buyAccess(m ledger.BuyAccess, reader ledger.Address) ledge
 	p.deposit += deposit
 	x.creditAccount(p.admin, price-deposit)
 	x.policies.set(m.Policy, p)
+	if x.version >= soldVersion {
+		x.sold.set(list, x.soldOf(list, p.rule).withSale(p.rule, m.List, end))
+	}
 	o.Sales, o.Income, o.Until = o.Sales+1, o.Income+price, max(o.Until, end)
 	x.offers.set(list, o)
 	return ledger.CodeOK
@@ -360,7 +411,7 @@ func (x *txExecution) noteGift(name giftName, price uint64) ledger.Code {
 func (b *Books) comparePolicies(r ledger.Reader) {
 	for id := range b.policies.changed {
 		p, err := ledger.ReadPolicy(r, id)
-		compareEntry(b, policyRecord{p.Admin, p.Deposit, p.Members, p.Frozen, string(p.Rule)}, b.policies.get(id), err, "policy", id)
+		compareEntry(b, policyRecord{p.Admin, p.Deposit, p.Members, p.Frozen, string(p.Rule), p.Version}, b.policies.get(id), err, "policy", id)
 	}
 	for list := range b.offers.changed {
 		o, err := ledger.ReadOffer(r, list.policy, list.number)
@@ -388,6 +439,7 @@ func (b *Books) comparePolicies(r ledger.Reader) {
 		compareEntry(b, paid, b.gifts.get(name), err, "gift", name)
 	}
 	clear(b.gifts.changed)
+	clear(b.sold.changed)
 	clear(b.policies.changed)
 	clear(b.offers.changed)
 	clear(b.readers.changed)
