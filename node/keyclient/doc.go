@@ -11,6 +11,7 @@
 //	collect.go     asks as many holders as needed, and more if some are slow or fail
 //	tally.go       adds up their answers about one item
 //	seal.go        encrypts files, and tries whether they open
+//	resource.go    which files share a key, so that a revoked reader has none of later files
 //	kept.go        keys that the client got before
 //	announce.go    puts on the ledger what it will ask for, if a policy wants that
 //	log.go         asks nodes for their logs of releases

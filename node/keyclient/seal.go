@@ -2,7 +2,6 @@ package keyclient
 
 import (
 	"context"
-	"crypto/rand"
 	"crypto/subtle"
 	"errors"
 	"fmt"
@@ -13,10 +12,8 @@ import (
 
 	"github.com/floe-storage/floe/access/envelope"
 	"github.com/floe-storage/floe/access/ibe"
-	"github.com/floe-storage/floe/access/policy"
 	"github.com/floe-storage/floe/access/request"
 	"github.com/floe-storage/floe/committee"
-	"github.com/floe-storage/floe/committee/ledger"
 )
 
 // ErrNobody says that nobody could ever open a file under a policy.
@@ -28,31 +25,46 @@ type Sealer struct {
 	to      *envelope.Recipient
 	owner   *age.X25519Identity
 	network age.Identity // opens files as a reader does; nil if the policy does not allow the client's account
+
+	lastLoss string // see policyView.lastLoss
 }
 
 // NewSealer returns a sealer. owner can open the files, too, even if the network or the policy is gone. If the policy
 // allows the client's account to read, the sealer checks that the network opens each file. Errors: [ErrNobody],
-// [ErrNoKey], and an *[ledger.Error] with CodeNotFound if there is no such policy.
+// [ErrNoKey], and a *ledger.Error with CodeNotFound if there is no such policy.
 func (c *Client) NewSealer(ctx context.Context, id committee.ObjectID, owner *age.X25519Identity) (*Sealer, error) {
-	return c.newSealer(ctx, id, owner, false)
+	return c.newSealer(ctx, id, owner, withinSealer)
 }
 
-// NewDailySealer is [Client.NewSealer] for many files that are stored at different times. All files of a day have the same
-// key of the network.
+// NewSharedSealer is [Client.NewSealer] for many files that are stored at different times. The files of an owner and a day
+// have the same key of the network, until somebody stops being a reader. Make a new sealer for each change that you store.
+func (c *Client) NewSharedSealer(ctx context.Context, id committee.ObjectID, owner *age.X25519Identity) (*Sealer, error) {
+	return c.newSealer(ctx, id, owner, withinOwner)
+}
+
+// NewDailySealer is [Client.NewSealer] with the same key of the network for all files of a day. So a revoked reader can open
+// what is stored until the day ends, which [Client.NewSharedSealer] prevents.
 func (c *Client) NewDailySealer(ctx context.Context, id committee.ObjectID, owner *age.X25519Identity) (*Sealer, error) {
-	return c.newSealer(ctx, id, owner, true)
+	return c.newSealer(ctx, id, owner, withinDay)
 }
 
-func (c *Client) newSealer(ctx context.Context, id committee.ObjectID, owner *age.X25519Identity, daily bool) (*Sealer, error) {
-	resource, err := c.newResource(ctx, id, daily)
+func (c *Client) newSealer(ctx context.Context, id committee.ObjectID, owner *age.X25519Identity, sharing keySharing) (*Sealer, error) {
+	view, err := c.viewPolicy(ctx, id)
 	if err != nil {
 		return nil, err
+	}
+	resource, err := view.newResource(owner, sharing)
+	if err != nil {
+		return nil, err
+	}
+	if !view.rule.Possible(view.now, resource) {
+		return nil, fmt.Errorf("%w: policy %v", ErrNobody, id)
 	}
 	to, err := c.Recipient(ctx, request.Item{Policy: id, Resource: resource})
 	if err != nil {
 		return nil, err
 	}
-	s := &Sealer{to: to, owner: owner}
+	s := &Sealer{to: to, owner: owner, lastLoss: view.lastLoss()}
 	public, key, err := c.deriveKey(ctx, envelope.Lock{Network: to.Network, Item: to.Item, Key: request.KeyID(to.Key)})
 	if errors.Is(err, ErrDenied) {
 		return s, nil
@@ -64,33 +76,6 @@ func (c *Client) newSealer(ctx context.Context, id committee.ObjectID, owner *ag
 	return s, nil
 }
 
-// newResource returns the resource for files that are encrypted now. With daily, it is the same for the whole day. It returns
-// [ErrNobody] if the rule of the policy contradicts itself.
-func (c *Client) newResource(ctx context.Context, id committee.ObjectID, daily bool) (policy.Resource, error) {
-	var p ledger.Policy
-	if err := c.cfg.Ledger.View(ctx, func(r ledger.Reader, _ uint64) (err error) {
-		p, err = ledger.ReadPolicy(r, id)
-		return err
-	}); err != nil {
-		return "", err
-	}
-	rule, err := policy.Parse(p.Rule)
-	if err != nil {
-		return "", err
-	}
-	now := uint64(time.Now().UnixMilli()) //nolint:gosec // after 1970
-	resource := policy.DayResource(now)
-	if !daily && !rule.Uses(policy.KindSubscription) {
-		if resource, err = policy.NewResource(rand.Reader); err != nil {
-			return "", err
-		}
-	}
-	if !rule.Possible(now, resource) {
-		return "", fmt.Errorf("%w: policy %v", ErrNobody, id)
-	}
-	return resource, nil
-}
-
 // NewHead returns the head of a file; see [envelope.Seal]. more are recipients besides the policy's readers and the owner.
 func (s *Sealer) NewHead(more ...age.Recipient) ([]byte, error) {
 	head, err := envelope.NewHead(append([]age.Recipient{s.to, s.owner.Recipient()}, more...)...)
@@ -100,14 +85,14 @@ func (s *Sealer) NewHead(more ...age.Recipient) ([]byte, error) {
 	return head, s.tryHead(head)
 }
 
-// Scope names the readers for whom the sealer encrypts: the readers of a policy, and the day if they subscribe. A head that
-// another sealer of the same scope has made is as good as a new one.
+// Scope names the readers for whom the sealer encrypts: the readers of a policy since it last lost one, and the day if the
+// key has one. A head that another sealer of the same scope has made is as good as a new one, and has the same size.
 func (s *Sealer) Scope() string {
 	scope := fmt.Sprintf("%s %x %x %s", s.to.Network, s.to.Item.Policy, request.KeyID(s.to.Key), s.owner.Recipient())
-	if _, _, ok := s.to.Item.Resource.Day(); ok {
-		scope += fmt.Sprintf(" %x", s.to.Item.Resource)
+	if begin, _, ok := s.to.Item.Resource.Day(); ok {
+		scope += fmt.Sprintf(" %d %d", begin, len(s.to.Item.Resource))
 	}
-	return scope
+	return scope + s.lastLoss
 }
 
 // Seal returns the age file with a head and a content. The same head must not be used for another content.

@@ -130,8 +130,18 @@ func judgeItem(r ledger.Reader, item request.Item, reader ledger.Address, at tim
 		return request.Release{Code: request.Failed, Reason: "this node cannot read the policy"}
 	case refusal != "":
 		return request.Release{Code: request.Denied, Reason: refusal}
+	case isOfFutureDay(item.Resource, at):
+		return request.Release{Code: request.Denied, Reason: "it is of a day that has not begun"}
 	}
 	return request.Release{Code: request.Released}
+}
+
+// isOfFutureDay reports whether a resource names a day that has not begun. The node's clock counts, too, because the last
+// block can be of yesterday when the first file of a day is stored.
+func isOfFutureDay(resource policy.Resource, block time.Time) bool {
+	begin, _, dated := resource.Day()
+	now := max(block.UnixMilli(), time.Now().UnixMilli())
+	return dated && begin > uint64(now) //nolint:gosec // after 1970
 }
 
 // releaseParts returns the parts of an identity's key from all seats of the node.
