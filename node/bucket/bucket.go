@@ -37,6 +37,8 @@ type Config struct {
 	Admit func(context.Context, shard.BlobID) error
 	// Anchors is shared by the calls of a server; nil: each call fetches what the cache does not have.
 	Anchors *Anchors
+	// Writing is called whenever files of a bucket are about to change. It must not block, and may be nil.
+	Writing func(*Bucket)
 }
 
 // ErrTooLarge says that another account's bucket has more files than Config.MaxIndex allows.
@@ -117,7 +119,8 @@ func List(ctx context.Context, s *client.Session, cfg Config) ([]*Bucket, error)
 
 func isNotFound(err error) bool { return refusedWith(err, ledger.CodeNotFound) }
 
-// Open returns the bucket with a name. The error is [ErrNoBucket] if there is none.
+// Open returns the bucket with a name. The error is [ErrNoBucket] if there is none, and an [*EndedError] if it
+// is known to have ended.
 func Open(ctx context.Context, s *client.Session, name string, cfg Config) (*Bucket, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
@@ -131,7 +134,7 @@ func Open(ctx context.Context, s *client.Session, name string, cfg Config) (*Buc
 			return b, b.Refresh(ctx)
 		}
 	}
-	return nil, fmt.Errorf("bucket %s: %w", name, ErrNoBucket)
+	return nil, explainMissing(ctx, s, name, cfg)
 }
 
 func ownedPools(ctx context.Context, s *client.Session, owner ledger.Address) (ids []committee.ObjectID, err error) {

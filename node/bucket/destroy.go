@@ -55,6 +55,7 @@ func (b *Bucket) deleteBlobs(ctx context.Context, blobs map[committee.ObjectID]s
 		return false, fmt.Errorf("delete bucket %s: %w", b.Name(), err)
 	}
 	if last {
+		b.forgetEnd()
 		err = removeCache(b.cache)
 	}
 	return last, err

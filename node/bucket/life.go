@@ -18,10 +18,7 @@ const month = 365 * 24 * time.Hour / 12
 
 // UsualEpochs returns for how many epochs to pay a new bucket if its owner does not say: half a year, but not more than
 // the network sells at once.
-func UsualEpochs(p ledger.Params) uint32 {
-	const halfYear = 182 * 24 * 3600 * 1000 // ms
-	return uint32(min(halfYear/max(p.EpochDuration, 1)+1, uint64(p.MaxEpochsAhead)))
-}
+func UsualEpochs(p ledger.Params) uint32 { return p.AutoRenewedEpochs() }
 
 // Life says how long a bucket lasts and what that costs.
 type Life struct {
@@ -32,6 +29,15 @@ type Life struct {
 	MostPrice uint64          // no extension above this price, in FROST per unit and epoch; 0: no limit
 	Month     uint64          // FROST that a month costs at the present size
 	TooDear   bool            // storage costs more than MostPrice now
+
+	// Monthly is how many FROST a month may cost while the network renews the bucket from its owner's account. 0: the
+	// network does not. Until does not count on that.
+	Monthly uint64
+	// Obstacle says why that renewal is due and not possible, as [ledger.AutoRenewalObstacle] does; "": nothing is wrong.
+	Obstacle string
+	// EndsSoon says that it is time to act: a third of the bucket's whole time is left, and at most a quarter of a year.
+	// It is always true in the last epoch.
+	EndsSoon bool
 }
 
 // LifeOf returns how long a pool lasts, according to the ledger's state.
@@ -50,12 +56,26 @@ func LifeOf(r ledger.Reader, pool ledger.Pool) (Life, error) {
 	if err != nil {
 		return l, err
 	}
-	l.Month = perMonth(epoch, params)
+	l.Month = params.MonthCost(pool.Size)
 	const most = 1 << 30 // epochs: later than any calendar reaches
 	if epoch > 0 && !l.TooDear {
 		l.Until += committee.Epoch(min(l.Balance/epoch, most))
 	}
-	return l, nil
+	sys, err := ledger.ReadSystem(r)
+	if err != nil {
+		return l, err
+	}
+	usual := committee.Epoch(UsualEpochs(params))
+	notice := max(1, min((l.Until-pool.Start)/3, usual/2))
+	const refilled = 3 // epochs that a balance keeps paid
+	spent := funded && l.Until == l.End && l.End < sys.Epoch+min(refilled, usual)
+	l.EndsSoon = l.Until <= sys.Epoch+notice || spent
+	order, err := ledger.ReadAutoRenewal(r, pool.ID)
+	l.Monthly = order.Monthly
+	if isDue := l.Monthly > 0 && pool.End <= sys.Epoch+usual; isDue && err == nil {
+		l.Obstacle, err = ledger.AutoRenewalObstacle(r, pool)
+	}
+	return l, err
 }
 
 // perMonth converts the cost of an epoch to the cost of a month.
@@ -63,18 +83,32 @@ func perMonth(epoch uint64, p ledger.Params) uint64 {
 	return uint64(float64(epoch) * float64(month.Milliseconds()) / float64(max(p.EpochDuration, 1)))
 }
 
-// Life returns how long the bucket lasts and what that costs.
+// Life returns how long the bucket lasts and what that costs. If it has ended, the error is an [*EndedError], as far as
+// [ListEnded] knows it. For that, Life notes the end in Config.CacheDir.
 func (b *Bucket) Life(ctx context.Context) (l Life, err error) {
+	var params ledger.Params
+	var sys ledger.System
 	err = b.session.Ledger.View(ctx, func(r ledger.Reader, _ uint64) error {
 		pool, err := ledger.ReadPool(r, b.Pool().ID)
-		if err == nil {
-			l, err = LifeOf(r, pool)
+		if err != nil {
+			return err
 		}
+		if params, err = ledger.ReadParams(r); err != nil {
+			return err
+		}
+		if sys, err = ledger.ReadSystem(r); err != nil {
+			return err
+		}
+		l, err = LifeOf(r, pool)
 		return err
 	})
+	if isNotFound(err) {
+		return l, b.explainGone(ctx, err)
+	}
 	if err != nil {
 		return l, fmt.Errorf("bucket %s: %w", b.Name(), err)
 	}
+	b.noteEnd(params, sys, l.Until)
 	return l, nil
 }
 
@@ -113,20 +147,32 @@ func (b *Bucket) Limit(ctx context.Context, most uint64) error {
 
 // sendRenewalChange sends a message that changes how the network extends the bucket.
 func (b *Bucket) sendRenewalChange(ctx context.Context, m ledger.Message) error {
-	var version uint64
-	err := b.session.Ledger.View(ctx, func(r ledger.Reader, _ uint64) error {
-		sys, err := ledger.ReadSystem(r)
-		version = sys.Version()
-		return err
-	})
-	if err == nil && version < ledger.RenewalVersion {
-		err = ErrRules
-	}
+	messages, err := b.planRenewalChange(ctx, m)
 	if err == nil {
-		_, err = b.session.Wallet.Send(ctx, m)
+		_, err = b.session.Wallet.Send(ctx, messages...)
 	}
 	if err != nil {
 		return fmt.Errorf("bucket %s: %w", b.Name(), err)
 	}
 	return b.Refresh(ctx)
+}
+
+// planRenewalChange checks that the network knows a message. The owner sends the pool's label with it, which buckets of
+// earlier releases lack.
+func (b *Bucket) planRenewalChange(ctx context.Context, m ledger.Message) ([]ledger.Message, error) {
+	net, err := b.session.Network(ctx)
+	if err != nil {
+		return nil, err
+	}
+	_, fromAccount := m.(ledger.RenewPool)
+	switch version := net.System.Version(); {
+	case fromAccount && version < ledger.AutoRenewalVersion:
+		return nil, ErrNoRenewal
+	case version < ledger.RenewalVersion:
+		return nil, ErrRules
+	case version < ledger.AutoRenewalVersion || !b.Own():
+		return []ledger.Message{m}, nil
+	}
+	label, err := b.labelPool(ledger.Object(b.Pool().ID))
+	return []ledger.Message{m, label}, err
 }

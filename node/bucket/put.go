@@ -90,6 +90,7 @@ func (b *Bucket) putUploads(ctx context.Context, uploads []Upload, store func(ct
 		return nil, err
 	}
 	defer release()
+	b.announceWrite()
 	if err := b.checkConditions(ctx, uploads); err != nil {
 		return nil, err
 	}

@@ -179,6 +179,9 @@ type CreateOptions struct {
 	Policy committee.ObjectID
 	// Epochs is for how many epochs to pay, counting the current one; 0 means 1.
 	Epochs uint32
+	// Monthly lets the network renew the bucket from the account, as [Bucket.Renew] does; 0: it is paid once.
+	// [UsualOptions] has the usual amount.
+	Monthly uint64
 }
 
 // Create makes an empty bucket. The error is [ErrExists] if the account already has a bucket with that name.
@@ -187,7 +190,15 @@ func Create(ctx context.Context, s *client.Session, name string, opt CreateOptio
 	if err != nil {
 		return nil, err
 	}
-	sent, err := s.Wallet.Send(ctx, ledger.ReserveStorage{Size: roomUnit, Epochs: max(opt.Epochs, 1)}, ledger.CreatePool{Storage: ledger.Result(0)})
+	net, err := s.Network(ctx)
+	if err != nil {
+		return nil, err
+	}
+	messages, _, err := b.planPool(net, roomUnit, opt)
+	if err != nil {
+		return nil, err
+	}
+	sent, err := s.Wallet.Send(ctx, messages...)
 	if err != nil {
 		return nil, fmt.Errorf("make bucket %s: %w", name, err)
 	}

@@ -248,8 +248,11 @@ func (w *bucketWrite) storeWithAnchor(ctx context.Context, g quiltBatch, loose [
 		need += encoded
 	}
 	need = (need + roomUnit - 1) / roomUnit * roomUnit
-	epochs := max(opt.Epochs, 1)
 	net, err := b.session.Network(ctx)
+	if err != nil {
+		return pool, err
+	}
+	messages, epochs, err := b.planPool(net, need, opt)
 	if err != nil {
 		return pool, err
 	}
@@ -259,7 +262,7 @@ func (w *bucketWrite) storeWithAnchor(ctx context.Context, g quiltBatch, loose [
 	}
 	store := w.storeOptions(roleNone)
 	store.Attributes, store.Epochs = nil, epochs
-	store.Before = []ledger.Message{ledger.ReserveStorage{Size: need, Epochs: epochs}, ledger.CreatePool{Storage: ledger.Result(0)}}
+	store.Before = messages
 	items := []client.Item{
 		{Content: bytes.NewReader(anchor), Size: int64(len(anchor)), More: &client.ItemOptions{Attributes: w.storeOptions(roleAnchor).Attributes}},
 		{Content: p.quilt.Stream(), Size: p.quilt.Size(), More: &client.ItemOptions{Attributes: w.quiltOptions().Attributes}},

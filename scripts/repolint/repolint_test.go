@@ -127,7 +127,7 @@ var rooms = map[string][]string{
 	"node/client/plain": {},
 	"node/bucket": {
 		"shard", "shard/bcs", "shard/manifest", "shard/quilt", "committee", "committee/ledger", "committee/ledgerrpc",
-		"access/envelope", "access/policy", "access/request", "durable", "node/bucket/tree", "node/client", "node/keyclient",
+		"access/envelope", "access/policy", "access/request", "durable", "node/bucket/tree", "node/client", "node/describe", "node/keyclient",
 	},
 	"node/bucket/tree":       {"shard", "shard/bcs", "committee"},
 	"node/share/browsertest": {},
