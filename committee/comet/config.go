@@ -47,9 +47,10 @@ type Config struct {
 	// transactions. It removes older ones bit by bit, but keeps headers for as long as evidence against their signers
 	// counts. Zero: it keeps all blocks, and every state of the tree. DefaultKeepBlocks suits a storage node.
 	KeepBlocks uint64
-	// SnapshotEvery is the number of heights between two snapshots of the state. The node keeps the last two and
-	// lends them to nodes that join. It prunes no block after them, whatever KeepBlocks says. Zero: it makes none and
-	// removes those that exist. DefaultSnapshotEvery suits a storage node.
+	// SnapshotEvery is the number of heights between two snapshots of the state. The node leaves some out if they
+	// would take more than a tenth of its time. It keeps the last two and lends them to nodes that join. It prunes no
+	// block after them, whatever KeepBlocks says. Zero: it makes none and removes those that exist.
+	// DefaultSnapshotEvery suits a storage node.
 	SnapshotEvery uint64
 	// Trust is what a node that is far behind trusts when it checks a peer's snapshot. Zero: the validators of the
 	// genesis, which works while enough of them still sign. After that, it has to be a header that is not older than

@@ -8,12 +8,21 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"sync"
+	"time"
 
 	"github.com/floe-storage/floe/durable"
 )
 
-// snapshotMaker writes a snapshot now and then, beside the chain. The chain never waits for it: while it writes one
-// snapshot, it leaves out the next.
+// Snapshots take at most a tenth of the time, apart from short ones. Otherwise a busy chain with a large state would
+// write one after the other.
+const (
+	snapshotShare = 10
+	snapshotBurst = 10 * time.Second
+)
+
+// snapshotMaker writes a snapshot now and then, beside the chain. The chain never waits for it: it leaves out the
+// snapshots that are due while it writes one, or rests after one that took long.
 type snapshotMaker struct {
 	every  uint64
 	shelf  *snapshotDir
@@ -21,6 +30,33 @@ type snapshotMaker struct {
 	log    *slog.Logger
 	stop   <-chan struct{}
 	states chan heldState
+	pace   snapshotPace
+}
+
+// snapshotPace decides whether there is time for a snapshot.
+type snapshotPace struct {
+	mu      sync.Mutex // mu guards the fields below.
+	writing bool
+	spent   timeBudget
+	rests   time.Time // until then none is begun
+}
+
+// begin reports whether a snapshot may begin now. If so, end must follow.
+func (p *snapshotPace) begin(now time.Time) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.writing || now.Before(p.rests) {
+		return false
+	}
+	p.writing = true
+	return true
+}
+
+// end notes that a snapshot took some time and has ended now.
+func (p *snapshotPace) end(now time.Time, took time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.writing, p.rests = false, now.Add(p.spent.spend(now, took))
 }
 
 // heldState is a state that is not pruned until release is called.
@@ -37,6 +73,7 @@ func newSnapshotMaker(cfg *Config, c *chain, s *snapshotDir) *snapshotMaker {
 		return nil
 	}
 	m := &snapshotMaker{every: cfg.SnapshotEvery, shelf: s, db: c.db, log: cfg.Logger, stop: c.stopping, states: make(chan heldState, 1)}
+	m.pace.spent = timeBudget{share: snapshotShare, burst: snapshotBurst}
 	c.app.onCommit = func() { m.offerState(c.app.tree) }
 	return m
 }
@@ -48,12 +85,12 @@ func (m *snapshotMaker) offerState(t *stateTree) {
 		release()
 		return
 	}
-	select {
-	case m.states <- heldState{height, [32]byte(r.t.Hash()), release}:
-	default:
-		m.log.Debug("snapshot left out: the last one is still being written", "height", height)
+	if !m.pace.begin(time.Now()) {
+		m.log.Debug("snapshot left out: the last one took too long", "height", height)
 		release()
+		return
 	}
+	m.states <- heldState{height, [32]byte(r.t.Hash()), release} // has room: nothing is being written
 }
 
 // run writes snapshots until the chain stops.
@@ -63,8 +100,10 @@ func (m *snapshotMaker) run() {
 		case <-m.stop:
 			return
 		case s := <-m.states:
+			began := time.Now()
 			err := m.writeSnapshot(s)
 			s.release()
+			m.pace.end(time.Now(), time.Since(began))
 			if err != nil && !errors.Is(err, ErrClosed) {
 				m.log.Warn("snapshot not written", "height", s.height, "err", err)
 			}
