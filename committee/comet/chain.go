@@ -73,7 +73,7 @@ func startChain(ctx context.Context, n *Node, db *database) (*chain, error) {
 	}
 	c.work.Go(c.watchConsensus)
 	c.work.Go(c.watchHalt)
-	c.starting.Go(func() { c.startAfterHearing(n.guard, cfg) })
+	c.starting.Go(func() { c.startAfterHearing(context.WithoutCancel(ctx), n) })
 	c.work.Go(func() { c.resolveDoubt(n.guard, cfg.doubtPatience, n.again) })
 	c.work.Go(func() { c.trimLog(cfg.Dir) })
 	if maker != nil {

@@ -3,6 +3,7 @@ package comet
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -12,6 +13,8 @@ import (
 	"github.com/cometbft/cometbft/privval"
 	cmtproto "github.com/cometbft/cometbft/proto/tendermint/types"
 	"github.com/cometbft/cometbft/types"
+
+	"github.com/floe-storage/floe/p2p"
 )
 
 // How long a validator waits to learn the chain's height.
@@ -32,8 +35,12 @@ var errDoubt = errors.New("comet: not signed, for what was signed before may be 
 // If the chain stands still without its vote, it signs at that height too, but only after the last of its own votes
 // that the others show.
 //
-// If the record is known to be a copy, see [MarkRestored], the validator never begins alone, however long it waits,
-// and always distrusts its record.
+// How far the committee is says the highest commit that any member shows, so members that lag or tell too little do no
+// harm. Until the first signature, a member that connects late can still raise that height.
+//
+// If the record is known to be a copy, see [MarkRestored], the validator always distrusts it. However long it waits, it
+// signs nothing until it has heard members that make more than two thirds with it, or has a block that was made after
+// its start.
 type signingGuard struct {
 	signer  types.PrivValidator
 	address types.Address
@@ -41,14 +48,18 @@ type signingGuard struct {
 	alone   time.Duration // how long it waits for any member at all
 	dir     string        // of the record
 
-	mu      sync.Mutex  // mu guards the fields below.
-	signed  int64       // height of the last signature on record
-	copied  bool        // the record was restored from a copy, and nothing was signed since
-	settled bool        // enough members of the committee have told their heights
-	floor   int64       // nothing is signed up to and including the next height; 0: no doubt
-	freed   int64       // a height that may be signed in spite of floor; 0: none
-	refused int64       // the last height at which a signature was refused
-	last    signingStep // at the freed height, only later steps are signed
+	mu      sync.Mutex          // mu guards the fields below.
+	signed  int64               // height of the last signature on record
+	copied  bool                // the record was restored from a copy, and nothing was signed since
+	settled bool                // enough members of the committee have told their heights
+	current bool                // it has signed since its start, or has a block that was made since
+	tellers map[p2p.PeerID]bool // members that have told a height
+	proven  int64               // the highest height whose commit a member has shown
+	doubts  bool                // nothing is signed up to and including the height after floor
+	floor   int64               // the committee has reached it
+	freed   int64               // a height that may be signed in spite of floor; 0: none
+	refused int64               // the last height at which a signature was refused
+	last    signingStep         // at the freed height, only later steps are signed
 }
 
 // signingStep is a step in the order in which a validator signs at a height.
@@ -64,7 +75,7 @@ func (t signingStep) after(o signingStep) bool {
 func newSigningGuard(signer *privval.FilePV, dir string, alone time.Duration) *signingGuard {
 	return &signingGuard{
 		signer: signer, address: signer.GetAddress(), started: time.Now(), alone: alone, dir: dir,
-		signed: signer.LastSignState.Height, copied: isRestored(dir), last: signingStep{-1, 0},
+		signed: signer.LastSignState.Height, copied: isRestored(dir), tellers: map[p2p.PeerID]bool{}, last: signingStep{-1, 0},
 	}
 }
 
@@ -105,29 +116,30 @@ func (g *signingGuard) onRecord(err error) error {
 func (g *signingGuard) allowSigning(height int64, t signingStep) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	doubtful := g.floor > 0 && height <= g.floor+1
-	if doubtful && (height != g.freed || !t.after(g.last)) {
+	freed := height == g.freed && t.after(g.last)
+	if g.copied && !g.settled || g.doubts && height <= g.floor+1 && !freed {
 		g.refused = max(g.refused, height)
 		return fmt.Errorf("%w: height %d, the committee is at %d", errDoubt, height, g.floor)
 	}
-	g.signed = max(g.signed, height)
+	g.signed, g.current = max(g.signed, height), true
 	return nil
 }
 
-// hearHeights takes the heights that the connected members of the committee tell, and the number of all members. It
-// reports whether consensus may begin. Up to a third of the members may lie.
+// hearHeights takes the heights that the connected members of the committee tell, and the number of all other members.
+// It reports whether consensus may begin. Up to a third of the members may lie.
 func (g *signingGuard) hearHeights(heights []int64, members int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.settled {
-		return true
-	}
 	waited := time.Since(g.started)
 	patience := hearPatience + time.Duration(members/maxDials)*dialPatience
 	switch {
 	case members == 0:
 		g.settled = true
 		return true
+	case g.settled:
+		if len(heights) == 0 || g.current {
+			return true
+		}
 	case g.copied && 3*len(heights) <= members:
 		return false // all of these may lie
 	case len(heights) == 0:
@@ -135,12 +147,80 @@ func (g *signingGuard) hearHeights(heights []int64, members int) bool {
 	case 2*len(heights) < members && waited < patience:
 		return false
 	}
-	g.settled = true
-	network := reliableHeight(heights, members)
+	network := g.reachedLocked(heights, members)
 	if network > g.signed || g.copied {
-		g.floor = network
+		g.raiseFloorLocked(network)
 	}
+	heard := 0
+	for _, h := range heights {
+		if h <= max(network, g.signed) { // who tells more without a proof may be right
+			heard++
+		}
+	}
+	g.settled = g.settled || !g.copied || 3*(heard+1) > 2*(members+1)
 	return true
+}
+
+// reachedLocked returns a height that the committee has reached for sure.
+func (g *signingGuard) reachedLocked(heights []int64, members int) int64 {
+	tooFew := len(heights) == 0 || (g.settled || g.copied) && 3*len(heights) <= members
+	if tooFew {
+		return g.proven
+	}
+	return max(g.proven, reliableHeight(heights, members))
+}
+
+func (g *signingGuard) raiseFloorLocked(height int64) {
+	if !g.doubts || height > g.floor {
+		g.doubts, g.floor, g.freed = true, height, 0
+	}
+}
+
+// believedHeight returns the height up to which the members that tell heights need not prove them.
+func (g *signingGuard) believedHeight(heights []int64, members int) int64 {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return max(g.signed, g.floor, g.reachedLocked(heights, members))
+}
+
+// noteProven notes that a member has shown a commit of a height.
+func (g *signingGuard) noteProven(height int64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.proven = max(g.proven, height)
+}
+
+// noteTellers notes which members have told a height, and reports whether one of them does so for the first time.
+func (g *signingGuard) noteTellers(claims map[p2p.PeerID]int64) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	before := len(g.tellers)
+	for id := range claims {
+		g.tellers[id] = true
+	}
+	return len(g.tellers) > before
+}
+
+// noteBlock takes the node's last block. If that was made after the node's start, nothing can have been signed before
+// at later heights. So a copy need not wait for members that are gone, while the chain goes on without them.
+func (g *signingGuard) noteBlock(height int64, made time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !made.After(g.started) {
+		return
+	}
+	if g.copied && !g.settled {
+		g.raiseFloorLocked(height)
+		g.settled = true
+	}
+	g.current = true
+}
+
+// listens reports whether the heights of the members still matter.
+func (g *signingGuard) listens() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return !g.settled || !g.current
 }
 
 // isSettled reports whether the guard has heard enough.
@@ -163,7 +243,10 @@ func (g *signingGuard) needsWholeCommittee(member bool) bool {
 func (g *signingGuard) doubtfulHeight() int64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.floor == 0 || g.freed != 0 {
+	switch {
+	case g.copied && !g.settled:
+		return math.MaxInt64
+	case !g.doubts || g.freed != 0:
 		return 0
 	}
 	return g.floor + 1
@@ -174,6 +257,9 @@ func (g *signingGuard) doubtfulHeight() int64 {
 func (g *signingGuard) allowHeightAfter(height int64, last signingStep) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if height != g.floor+1 {
+		return false // the floor has risen meanwhile
+	}
 	g.freed, g.last = height, last
 	return g.refused >= height
 }
@@ -213,74 +299,4 @@ func isBehind(height int64, heights []int64, others int, member bool) bool {
 		return others > 0 // too few of them have told anything
 	}
 	return reliableHeight(heights, heard) > height+1
-}
-
-// startAfterHearing starts consensus when the guard has heard enough, and goes on listening until the guard is
-// settled. It returns early with stop.
-func (c *chain) startAfterHearing(g *signingGuard, cfg *Config) {
-	defer c.sw.wakeDialer() // drops the peers that were dialed only for the guard
-	tick := time.NewTicker(hearInterval)
-	defer tick.Stop()
-	waiting := c.engine.rounds.WaitSync()
-	if !waiting {
-		close(c.began)
-	}
-	for waiting || !g.isSettled() {
-		if g.hearHeights(c.engine.sync.memberHeights(), len(cfg.otherMembers())) && waiting {
-			waiting = false
-			if err := c.engine.startConsensus(); err != nil {
-				c.app.haltOn(err)
-				return
-			}
-			c.sw.TryBroadcast(heightMessage(c.engine.sync.height()))
-			close(c.began)
-		}
-		select {
-		case <-c.stopping:
-			return
-		case <-c.engine.sync.heard:
-		case <-tick.C:
-		}
-	}
-}
-
-// resolveDoubt ends the guard's doubt about the next height if the chain stands still there. If a signature was refused
-// meanwhile, it asks for a restart, because consensus does not ask for the same signature twice. resolveDoubt returns
-// after that, or when there is no doubt, or with stop.
-func (c *chain) resolveDoubt(g *signingGuard, patience time.Duration, again chan<- struct{}) {
-	c.starting.Wait() // the guard is settled, or the chain stops
-	for {
-		changed := c.app.nextCommit()
-		height, doubtful := int64(c.app.height.Load()), g.doubtfulHeight()
-		if height >= doubtful {
-			return
-		}
-		timer := time.NewTimer(patience)
-		select {
-		case <-c.stopping:
-			timer.Stop()
-			return
-		case <-changed:
-		case <-timer.C:
-			if c.doubtsNextVote(g) {
-				last := g.lastVote(c.engine.consensus.GetRoundState())
-				if g.allowHeightAfter(doubtful, last) {
-					c.log.Info("the chain waits for a vote that was in doubt", "height", doubtful, "round", last.round)
-					again <- struct{}{} // has room, and this happens once
-				}
-				return
-			}
-		}
-		timer.Stop()
-	}
-}
-
-// doubtsNextVote reports whether this node is a validator that does not sign at the next height yet.
-func (c *chain) doubtsNextVote(g *signingGuard) bool {
-	next := int64(c.app.height.Load()) + 1
-	if g.doubtfulHeight() != next {
-		return false
-	}
-	rs := c.engine.consensus.GetRoundState()
-	return rs.Height == next && rs.Votes != nil && rs.Validators.HasAddress(g.address)
 }

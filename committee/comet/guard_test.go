@@ -142,8 +142,8 @@ func TestGuardRestored(t *testing.T) {
 		{"two of three, no further than the copy", []int64{100, 100}, 3, true, 100},
 		{"further", []int64{150, 150, 150}, 3, true, 150},
 		{"a third of 99, who may all lie", told(33, 150), 99, false, 0},
-		{"more than a third of 99", told(34, 150), 99, true, 150},
-		{"more than a third of 99, and some lag", append(told(34, 150), told(5, 1)...), 99, true, 150},
+		{"two thirds of 99", told(66, 150), 99, true, 150},
+		{"two thirds of 99, and some lag", append(told(61, 150), told(5, 1)...), 99, true, 150},
 	} {
 		g := testGuard(t, signed)
 		if err := MarkRestored(g.dir); err != nil {
@@ -203,8 +203,9 @@ func TestIsBehind(t *testing.T) {
 
 // chorus is some members of a committee that accept streams and tell a height, but dial nobody.
 type chorus struct {
-	ids  []p2p.PeerID
-	open atomic.Int32 // streams to them
+	ids   []p2p.PeerID
+	addrs [][]string
+	open  atomic.Int32 // streams to them
 }
 
 func newChorus(c *cluster, members int, height int64) *chorus {
@@ -234,7 +235,7 @@ func newChorus(c *cluster, members int, height int64) *chorus {
 			}
 		})
 		c.members[0].host.AddAddrs(h.ID(), h.Addrs())
-		s.ids = append(s.ids, h.ID())
+		s.ids, s.addrs = append(s.ids, h.ID()), append(s.addrs, h.Addrs())
 	}
 	return s
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -165,7 +167,8 @@ func (n *Node) Behind() bool {
 	default:
 		return true
 	}
-	return isBehind(int64(c.app.height.Load()), c.engine.sync.memberHeights(), len(n.cfg.otherMembers()), n.cfg.isMember())
+	heights := slices.Collect(maps.Values(c.engine.sync.memberClaims()))
+	return isBehind(int64(c.app.height.Load()), heights, len(n.cfg.otherMembers()), n.cfg.isMember())
 }
 
 // DoubtsVote reports whether the node does not vote on the next block yet, because it may have done so before it was

@@ -22,9 +22,9 @@ func StateFile(dir string) string {
 }
 
 // MarkRestored notes that key and sign state in dir were restored from a copy: more may have been signed than the
-// state says. The node that is opened there next signs nothing until more than a third of its committee have told it
-// how far the chain is, and then nothing that it may have signed already. The first signature removes the mark. Dir
-// must exist.
+// state says. The node that is opened there next signs nothing until it knows how far the chain is, from members that
+// make more than two thirds of the committee with it or from a new block, and then nothing that it may have signed
+// already. The first signature removes the mark. Dir must exist.
 func MarkRestored(dir string) error {
 	path := filepath.Join(dir, restoredFile)
 	if err := durable.WriteFile(path, nil, 0o600); err != nil {

@@ -11,6 +11,8 @@ import (
 	"github.com/cometbft/cometbft/state"
 	"github.com/cometbft/cometbft/store"
 	"github.com/cometbft/cometbft/types"
+
+	"github.com/floe-storage/floe/p2p"
 )
 
 // How a node that has fallen behind catches up.
@@ -210,16 +212,17 @@ func (r *syncReactor) noteHeight(src cmtp2p.Peer, height int64) {
 	}
 }
 
-// memberHeights returns the heights that connected members of the committee have told.
-func (r *syncReactor) memberHeights() (out []int64) {
+// memberClaims returns the heights that connected members of the committee have told.
+func (r *syncReactor) memberClaims() map[p2p.PeerID]int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	claims := map[p2p.PeerID]int64{}
 	for _, p := range r.peers {
-		if p.IsPersistent() {
-			out = append(out, p.height)
+		if member, ok := p.Peer.(*peer); ok && p.IsPersistent() {
+			claims[member.id] = p.height
 		}
 	}
-	return out
+	return claims
 }
 
 // sendBlock sends a block, unless the peer already has plenty of them to read.
