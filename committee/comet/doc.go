@@ -21,9 +21,9 @@
 // (relay.go). A node that is not a validator hears only of new blocks (follow.go).
 //
 // A node that is far behind, or lacks blocks that its peers have pruned, joins. join.go asks its peers for snapshots,
-// package light verifies the headers that prove a snapshot, joining.go fetches the chunks, and restore.go makes a new
-// database from them. The new database replaces the old one while the node runs. maker.go takes snapshots and lend.go
-// lends them; prune.go removes old data.
+// package light verifies the headers that prove a snapshot, or backwards.go if they are older than the trust root.
+// joining.go fetches the chunks, and restore.go makes a new database from them. The new database replaces the old one
+// while the node runs. maker.go takes snapshots and lend.go lends them; prune.go removes old data.
 //
 // # Disk
 //

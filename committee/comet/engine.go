@@ -87,20 +87,25 @@ func (e *engine) assembleReactors(cfg *Config, db *database, a *app, current sta
 	}
 	pool.SetLogger(log)
 	e.evidence = pool
-	executor := state.NewBlockExecutor(e.states, log, e.app.Consensus(), orderedMempool{e.mempool, a}, pool, e.blocks,
-		state.BlockExecutorWithBlockTimeTolerance(conf.Consensus.BlockTimeTolerance))
-	e.consensus = consensus.NewState(conf.Consensus, current.Copy(), executor, e.blocks, e.mempool, pool)
+	newExecutor := func(agreed func() bool) *state.BlockExecutor {
+		executor := state.NewBlockExecutor(e.states, log, e.app.Consensus(), orderedMempool{e.mempool, a}, evidencePool{pool, e.blocks, agreed}, e.blocks,
+			state.BlockExecutorWithBlockTimeTolerance(conf.Consensus.BlockTimeTolerance))
+		executor.SetEventBus(types.NopEventBus{}) // our events come from the stored results
+		return executor
+	}
+	proposed := newExecutor(func() bool { return isProposalAgreed(e.consensus) })
+	fetched := newExecutor(func() bool { return true }) // such a block counts only with its commit
+	e.consensus = consensus.NewState(conf.Consensus, current.Copy(), proposed, e.blocks, e.mempool, pool)
 	e.consensus.SetLogger(log)
 	e.consensus.SetPrivValidator(signer)
 	e.rounds = consensus.NewReactor(e.consensus, wait)
 	e.rounds.SetEventBus(e.bus)
-	executor.SetEventBus(types.NopEventBus{}) // our events come from the stored results
-	e.sync = newSyncReactor(current.LastBlockHeight, cfg.joinDistance, e.blocks, e.states, executor, e.rounds)
+	e.sync = newSyncReactor(current.LastBlockHeight, cfg.joinDistance, e.blocks, e.states, fetched, e.rounds)
 	e.reactors = []namedReactor{
 		{"MEMPOOL", txs},
 		{"SYNC", e.sync},
 		{roundsName, e.rounds},
-		{"EVIDENCE", evidence.NewReactor(pool)},
+		{"EVIDENCE", evidenceReactor{evidence.NewReactor(pool), e.blocks}},
 	}
 	for _, r := range e.reactors {
 		r.SetLogger(log)

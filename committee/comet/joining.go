@@ -57,7 +57,7 @@ func (j *joinAttempt) run(ctx context.Context) error {
 		return err
 	}
 	if err := checkTurns(p.later); err != nil {
-		return j.banSources(err)
+		return err // one peer sent the priorities, and the next attempt asks the peers in another order
 	}
 	if err := j.fetchManifest(ctx); err != nil {
 		return err
@@ -86,12 +86,22 @@ func (j *joinAttempt) run(ctx context.Context) error {
 
 // verifyHeaders fetches and verifies the headers that prove the snapshot.
 func (j *joinAttempt) verifyHeaders(ctx context.Context) (p *snapshotProof, err error) {
+	beforeRoot, err := j.walkBack(ctx)
+	if err != nil {
+		return nil, err
+	}
+	blockAt := func(height uint64) (*types.LightBlock, error) {
+		if root, ok := beforeRoot[height]; ok {
+			return j.namedBlock(ctx, root)
+		}
+		return j.client.Block(ctx, height)
+	}
 	p = &snapshotProof{}
-	if p.last, err = j.client.Block(ctx, j.offer.height); err != nil {
+	if p.last, err = blockAt(j.offer.height); err != nil {
 		return nil, err
 	}
 	for i := range uint64(checkedTurns) {
-		b, err := j.client.Block(ctx, j.offer.height+1+i)
+		b, err := blockAt(j.offer.height + 1 + i)
 		if err != nil && i >= 2 { // there may be no more yet
 			break
 		}

@@ -19,6 +19,7 @@ const (
 	askManifest   = 1 // of a height
 	askChunk      = 2 // by height and index
 	askLightBlock = 3 // of a height; 0: the newest
+	askHeaders    = 4 // from a height downwards, at most index of them: each is length u16le ‖ protobuf
 )
 
 // snapshotStatus begins an answer.
@@ -147,6 +148,8 @@ func (l *snapshotServer) findAnswer(ctx context.Context, q snapshotQuestion) []b
 		return l.listSnapshots()
 	case askLightBlock:
 		return l.lightBlock(ctx, q.height)
+	case askHeaders:
+		return l.headersDownFrom(ctx, q.height, q.index)
 	}
 	for _, m := range l.n.shelf.list() {
 		switch {

@@ -152,21 +152,38 @@ func saveLight(db *database, b *types.LightBlock) error {
 	return nil
 }
 
+var errTurns = errors.New("comet: the proposer priorities that a peer sent do not fit the blocks")
+
 // checkTurns checks the proposer priorities of the height after the snapshot, which no hash covers. It compares them
-// with the proposers of that height and, while the validators are the same, of later heights.
+// with the proposers of that height and, while the validators are the same, of later heights. A third of the blocks
+// may disagree, because a faulty proposer can put another validator's name into its header.
 func checkTurns(blocks []*types.LightBlock) error {
-	first := blocks[0]
+	set := blocks[0].ValidatorSet
+	checked, wrong := 0, 0
 	for _, b := range blocks {
-		if !bytes.Equal(b.ValidatorsHash, first.ValidatorsHash) {
-			return nil
+		if !bytes.Equal(b.ValidatorsHash, blocks[0].ValidatorsHash) {
+			break
 		}
-		set := first.ValidatorSet
-		if turns := int32(b.Height-first.Height) + b.Commit.Round; turns > 0 {
-			set = set.CopyIncrementProposerPriority(turns)
+		checked++
+		if !hadTurn(set, b.ProposerAddress, b.Commit.Round) {
+			wrong++
 		}
-		if !bytes.Equal(set.GetProposer().Address, b.ProposerAddress) {
-			return fmt.Errorf("%w: it was another's turn to propose block %d", errSnapshot, b.Height)
-		}
+		set = set.CopyIncrementProposerPriority(1)
+	}
+	if wrong > (checked+2)/3 {
+		return fmt.Errorf("%w: %d of %d were another's turn", errTurns, wrong, checked)
 	}
 	return nil
+}
+
+// hadTurn reports whether a validator was the proposer of any round up to last. A block that is proposed again in a
+// later round keeps the name of its first proposer.
+func hadTurn(set *types.ValidatorSet, proposer types.Address, last int32) bool {
+	for range last {
+		if bytes.Equal(set.GetProposer().Address, proposer) {
+			return true
+		}
+		set = set.CopyIncrementProposerPriority(1)
+	}
+	return bytes.Equal(set.GetProposer().Address, proposer)
 }
