@@ -155,7 +155,7 @@ func (n *Node) handleEvent(ctx context.Context, ev ledger.Event, ended *[]shard.
 	}
 	switch v := v.(type) {
 	case ledger.BlobRegistered:
-		n.custody.NoteRegistered(v.Object)
+		n.custody.NotePaid(v.BlobID, v.Object)
 	case ledger.BlobCertified:
 		if !v.Extension {
 			n.repairer.CertifiedObject(v.BlobID, v.Object, v.Epoch)

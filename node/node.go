@@ -248,6 +248,9 @@ func (n *Node) start(ctx context.Context) error {
 	if err := n.createParts(); err != nil {
 		return err
 	}
+	if err := n.custody.NoteRestart(ctx); err != nil {
+		return err
+	}
 	if err := n.keeper.Start(ctx); err != nil {
 		return err
 	}

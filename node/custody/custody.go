@@ -43,6 +43,7 @@ type Custody struct {
 	chain  *Chain
 	store  *store.Store
 	orders *orderBook
+	lost   lostOrders
 
 	// claims is read-locked while something is stored or confirmed, and write-locked while a blob is forgotten. See
 	// Hold.
@@ -94,7 +95,8 @@ func (c *Custody) awaitNews(ctx context.Context, height uint64, ordered <-chan s
 func (c *Custody) readClaim(ctx context.Context, id shard.BlobID, p committee.Persistence) (blobClaim, error) {
 	found, err := c.chain.readClaim(ctx, id, p)
 	if err == nil && !found.lives && !found.refused && p.Deletable {
-		found.lives = c.orders.hasClaim(id, p.Object)
+		size, ordered := c.orders.orderedSize(id, p.Object)
+		found.lives = ordered && !c.hasOtherSize(id, size)
 	}
 	return found, err
 }
@@ -155,13 +157,14 @@ func (c *Custody) forgetSome(ctx context.Context, ids []shard.BlobID) error {
 
 // endedBlobs returns the blobs among ids that have ended by the ledger, and that no order calls for.
 func (c *Custody) endedBlobs(ctx context.Context, ids []shard.BlobID) (gone []shard.BlobID, err error) {
-	err = c.chain.Ledger.View(ctx, func(r ledger.Reader, _ uint64) error {
+	err = c.chain.Ledger.View(ctx, func(r ledger.Reader, height uint64) error {
 		for _, id := range ids {
 			s, err := ledger.ReadStatus(r, id)
 			if err != nil {
 				return err
 			}
-			if s.Gone() && (s.Kind != ledger.StatusNone || !c.orders.isOrdered(id)) {
+			awaited := s.Kind == ledger.StatusNone && (c.isOrdered(id) || c.lost.spareBlob(r, height, id))
+			if s.Gone() && !awaited {
 				gone = append(gone, id)
 			}
 		}

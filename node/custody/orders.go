@@ -3,6 +3,7 @@ package custody
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 
 	"github.com/floe-storage/floe/committee"
@@ -28,13 +29,11 @@ var (
 
 // orderBook has the orders for which the node takes slivers before the ledger knows the blobs. An order is a claim
 // until it expires, or a certified object of the blob is deleted: until then, the node's confirmations can certify it.
-// The book is lost when the node stops. That is safe: what the node has stays until its next look for ended blobs,
-// which comes with the next epoch, and there the confirmations are worth nothing.
+// The book is lost when the node stops; see [lostOrders].
 type orderBook struct {
 	// mu guards the fields below.
 	mu      sync.Mutex
-	objects map[committee.ObjectID]*orderedBlob
-	blobs   map[shard.BlobID]int // number of orders for each blob
+	blobs   map[shard.BlobID]map[committee.ObjectID]*orderedBlob // orders with the same salt name the same objects
 	open    map[ledger.Address]openOrders
 	bytes   uint64 // of all orders that are not fulfilled
 	epoch   committee.Epoch
@@ -43,7 +42,7 @@ type orderBook struct {
 
 // orderedBlob is a blob that an account has ordered.
 type orderedBlob struct {
-	id      shard.BlobID
+	size    uint64 // of the blob, as the account says
 	account ledger.Address
 	expiry  uint64 // height
 	bytes   uint64 // that this node stores
@@ -60,7 +59,7 @@ type openOrders struct {
 
 func newOrderBook() *orderBook {
 	return &orderBook{
-		objects: map[committee.ObjectID]*orderedBlob{}, blobs: map[shard.BlobID]int{}, open: map[ledger.Address]openOrders{},
+		blobs: map[shard.BlobID]map[committee.ObjectID]*orderedBlob{}, open: map[ledger.Address]openOrders{},
 		arrived: make(chan struct{}),
 	}
 }
@@ -121,7 +120,7 @@ func (c *Custody) priceOrder(order *ledger.SignedOrder, params ledger.Params) ([
 			return nil, ErrOrder
 		}
 		out[i] = &orderedBlob{
-			id: b.ID, account: order.Account(), expiry: order.Expiry, bytes: encoded / uint64(len(members.Members())), price: writing + deposit,
+			size: b.Size, account: order.Account(), expiry: order.Expiry, bytes: encoded / uint64(len(members.Members())), price: writing + deposit,
 		}
 	}
 	return out, nil
@@ -135,12 +134,15 @@ func (b *orderBook) addOrder(order *ledger.SignedOrder, account ledger.Address, 
 		b.epoch = epoch
 		b.forgiveUnpaid()
 	}
-	if b.objects[order.Object(account, 0)] != nil {
-		return nil // it was sent again
-	}
+	var added []uint32 // the places of the blobs that the book lacks
 	var bytes, price uint64
-	for _, o := range blobs {
-		bytes, price = bytes+o.bytes, price+o.price
+	for i, o := range blobs {
+		if b.blobs[order.Blobs[i].ID][order.Object(account, uint32(i))] == nil {
+			added, bytes, price = append(added, uint32(i)), bytes+o.bytes, price+o.price
+		}
+	}
+	if len(added) == 0 {
+		return nil // it was sent again
 	}
 	open := b.open[account]
 	if open.price+price > balance || open.bytes+open.unpaid+bytes > accountOrders || b.bytes+bytes > allOrders {
@@ -148,9 +150,12 @@ func (b *orderBook) addOrder(order *ledger.SignedOrder, account ledger.Address, 
 	}
 	open.bytes, open.price, b.bytes = open.bytes+bytes, open.price+price, b.bytes+bytes
 	b.open[account] = open
-	for i, o := range blobs {
-		b.objects[order.Object(account, uint32(i))] = o
-		b.blobs[o.id]++
+	for _, i := range added {
+		id := order.Blobs[i].ID
+		if b.blobs[id] == nil {
+			b.blobs[id] = map[committee.ObjectID]*orderedBlob{}
+		}
+		b.blobs[id][order.Object(account, i)] = blobs[i]
 	}
 	close(b.arrived)
 	b.arrived = make(chan struct{})
@@ -186,19 +191,46 @@ func (b *orderBook) settleBlob(o *orderedBlob, paid bool) {
 	}
 }
 
-// hasClaim reports whether a living order calls for a blob under the ID of an object.
-func (b *orderBook) hasClaim(id shard.BlobID, object committee.ObjectID) bool {
+// orderedSize returns the size that a living order names for a blob under the ID of an object.
+func (b *orderBook) orderedSize(id shard.BlobID, object committee.ObjectID) (size uint64, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	o := b.objects[object]
-	return o != nil && o.id == id
+	if o := b.blobs[id][object]; o != nil {
+		return o.size, true
+	}
+	return 0, false
+}
+
+// orderedSizes returns the sizes that living orders name for a blob.
+func (b *orderBook) orderedSizes(id shard.BlobID) (sizes []uint64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, o := range b.blobs[id] {
+		sizes = append(sizes, o.size)
+	}
+	return sizes
+}
+
+// hasOtherSize reports whether the node knows that a blob has none of the given sizes. An order with a wrong size is no
+// claim: its account has been charged for another number of bytes.
+func (c *Custody) hasOtherSize(id shard.BlobID, sizes ...uint64) bool {
+	md, err := c.store.Metadata(id)
+	return err == nil && !slices.Contains(sizes, md.Size)
 }
 
 // isOrdered reports whether a living order calls for a blob.
-func (b *orderBook) isOrdered(id shard.BlobID) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.blobs[id] > 0
+func (c *Custody) isOrdered(id shard.BlobID) bool {
+	sizes := c.orders.orderedSizes(id)
+	return len(sizes) > 0 && !c.hasOtherSize(id, sizes...)
+}
+
+// CheckOrderedSize returns [ErrOrder] if a blob was ordered with another size than it has. Call it with the size from verified
+// metadata, before anything is stored.
+func (c *Custody) CheckOrderedSize(id shard.BlobID, p committee.Persistence, size uint64) error {
+	if ordered, ok := c.orders.orderedSize(id, p.Object); ok && ordered != size {
+		return ErrOrder
+	}
+	return nil
 }
 
 // nextArrival returns a channel that is closed when the next order comes.
@@ -208,13 +240,27 @@ func (b *orderBook) nextArrival() <-chan struct{} {
 	return b.arrived
 }
 
-// NoteRegistered tells the custody that the ledger has a blob object. If it was ordered, it is paid for now.
+// NotePaid tells the custody that the ledger has an object of a blob. If that blob was ordered, it is paid for now.
+func (c *Custody) NotePaid(id shard.BlobID, object committee.ObjectID) {
+	b := c.orders
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if o := b.blobs[id][object]; o != nil {
+		b.settleBlob(o, true)
+	}
+}
+
+// NoteRegistered is [Custody.NotePaid] for whatever blob was ordered under the ID of an object.
+//
+// Deprecated: Use NotePaid. An account can register a smaller blob than it has ordered.
 func (c *Custody) NoteRegistered(object committee.ObjectID) {
 	b := c.orders
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if o := b.objects[object]; o != nil {
-		b.settleBlob(o, true)
+	for _, objects := range b.blobs {
+		if o := objects[object]; o != nil {
+			b.settleBlob(o, true)
+		}
 	}
 }
 
@@ -223,34 +269,31 @@ func (c *Custody) CancelOrders(id shard.BlobID) {
 	b := c.orders
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.blobs[id] == 0 {
-		return
-	}
-	for object, o := range b.objects {
-		if o.id == id {
-			b.settleBlob(o, false)
-			delete(b.objects, object)
-		}
+	for _, o := range b.blobs[id] {
+		b.settleBlob(o, false)
 	}
 	delete(b.blobs, id)
 }
 
 // ExpireOrders ends the orders that no block after the given height can fulfill. It returns their blobs, which may have
 // no claim any more.
-func (c *Custody) ExpireOrders(height uint64) (ended []shard.BlobID) {
+func (c *Custody) ExpireOrders(height uint64) []shard.BlobID {
+	ended := c.lost.takeSpared(height)
 	b := c.orders
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for object, o := range b.objects {
-		if o.expiry > height {
-			continue
+	for id, objects := range b.blobs {
+		for object, o := range objects {
+			if o.expiry > height {
+				continue
+			}
+			b.settleBlob(o, false)
+			delete(objects, object)
+			ended = append(ended, id)
 		}
-		b.settleBlob(o, false)
-		delete(b.objects, object)
-		if b.blobs[o.id]--; b.blobs[o.id] == 0 {
-			delete(b.blobs, o.id)
+		if len(objects) == 0 {
+			delete(b.blobs, id)
 		}
-		ended = append(ended, o.id)
 	}
 	return ended
 }

@@ -2,6 +2,7 @@ package custody_test
 
 import (
 	"errors"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/floe-storage/floe/committee"
@@ -104,7 +105,7 @@ func TestUnpaidOrders(t *testing.T) {
 				return taken
 			}
 			if paid {
-				w.Custody.NoteRegistered(o.Object(w.Wallet.Address(), 0))
+				w.Custody.NotePaid(b.ID, o.Object(w.Wallet.Address(), 0))
 			}
 			w.Custody.ExpireOrders(o.Expiry)
 		}
@@ -125,5 +126,107 @@ func TestUnpaidOrders(t *testing.T) {
 	w.Backend.EndEpoch()
 	if next := fill(false); next != unpaid {
 		t.Errorf("%d in the next epoch, want %d", next, unpaid)
+	}
+}
+
+func TestOrderWithWrongSizeKeepsNothing(t *testing.T) {
+	t.Parallel()
+	w := custodytest.New(t, store.Config{})
+	b := w.Blob("ended", 100_000)
+	w.Put(b, w.Own(b)...)
+	o := orderOf(w, 1, 3, b)
+	o.Blobs[0].Size = 1
+	w.Wallet.SignOrder(o)
+	if err := w.Custody.TakeOrder(t.Context(), o); err != nil {
+		t.Fatal(err)
+	}
+	p := committee.Persistence{Deletable: true, Object: o.Object(w.Wallet.Address(), 0)}
+	if _, _, err := w.Custody.Hold(t.Context(), b.ID, p); !errors.Is(err, custody.ErrNoClaim) {
+		t.Fatalf("to confirm it: got %v", err)
+	}
+	if err := w.Custody.ForgetEnded(t.Context()); err != nil || w.Slivers() != 0 {
+		t.Errorf("%d slivers are left, %v", w.Slivers(), err)
+	}
+}
+
+func TestPayingForAnotherBlobSettlesNoOrder(t *testing.T) {
+	t.Parallel()
+	w := custodytest.New(t, store.Config{})
+	large, small := w.Blob("large", 2_900_000), w.Blob("small", 1)
+	for salt := range uint64(100) {
+		o := orderOf(w, salt, 3, large)
+		if errors.Is(w.Custody.TakeOrder(t.Context(), o), custody.ErrManyOrders) {
+			return
+		}
+		w.Custody.NotePaid(small.ID, o.Object(w.Wallet.Address(), 0))
+	}
+	t.Error("100 large orders were taken")
+}
+
+// Orders with few salts and blobs are taken, paid, cancelled and ended in any order.
+func TestNothingStaysOfOrdersThatHaveEnded(t *testing.T) {
+	t.Parallel()
+	w := custodytest.New(t, store.Config{})
+	blobs := []*custodytest.Blob{w.Blob("a", 10), w.Blob("b", 10), w.Blob("c", 10)}
+	dice := rand.New(rand.NewPCG(1, 2))
+	some := func() *custodytest.Blob { return blobs[dice.IntN(len(blobs))] }
+	for round := range 20 {
+		for range 10 {
+			o := orderOf(w, dice.Uint64N(2), 1+dice.Uint64N(2), some(), some())
+			if err := w.Custody.TakeOrder(t.Context(), o); err != nil {
+				t.Fatal(err)
+			}
+			switch dice.IntN(4) {
+			case 0:
+				w.Custody.CancelOrders(some().ID)
+			case 1:
+				w.Custody.NotePaid(some().ID, o.Object(w.Wallet.Address(), 0))
+			case 2:
+				w.Custody.ExpireOrders(w.Backend.Height() + 1)
+			}
+		}
+		w.Custody.ExpireOrders(w.Backend.Height() + 2)
+		if blobs, bytes := w.Custody.CountOrdered(); blobs != 0 || bytes != 0 {
+			t.Fatalf("round %d: %d blobs and %d bytes count as ordered", round, blobs, bytes)
+		}
+	}
+}
+
+// restartWithOrder returns the custody of a node that has stored a blob for an order, and was started again.
+func restartWithOrder(t *testing.T) (*custodytest.World, *custody.Custody) {
+	t.Helper()
+	w := custodytest.New(t, store.Config{})
+	b := w.Blob("ordered", 1000)
+	if err := w.Custody.TakeOrder(t.Context(), orderOf(w, 1, ledger.MaxOrderLifetime, b)); err != nil {
+		t.Fatal(err)
+	}
+	w.Put(b, w.Own(b)...)
+	again := custody.New(w.Chain, w.Store)
+	if err := again.NoteRestart(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return w, again
+}
+
+func TestRestartKeepsOrderedSliversUntilTheOrderExpires(t *testing.T) {
+	t.Parallel()
+	w, again := restartWithOrder(t)
+	for expiry := w.Backend.Height() + ledger.MaxOrderLifetime; w.Backend.Height() < expiry; {
+		if err := again.ForgetEnded(t.Context()); err != nil || w.Slivers() == 0 {
+			t.Fatalf("height %d: no sliver is left, %v", w.Backend.Height(), err)
+		}
+		w.Backend.Commit()
+	}
+	if err := again.Forget(t.Context(), again.ExpireOrders(w.Backend.Height())...); err != nil || w.Slivers() != 0 {
+		t.Errorf("%d slivers are left after the expiry, %v", w.Slivers(), err)
+	}
+}
+
+func TestRestartKeepsNoOrderedSliversInTheNextEpoch(t *testing.T) {
+	t.Parallel()
+	w, again := restartWithOrder(t)
+	w.Backend.EndEpoch()
+	if err := again.ForgetEnded(t.Context()); err != nil || w.Slivers() != 0 {
+		t.Errorf("%d slivers are left, %v", w.Slivers(), err)
 	}
 }

@@ -55,7 +55,7 @@ func (b *sliverBatch) takeMetadata(ctx context.Context, sent *shard.Metadata) er
 	switch {
 	case err == nil:
 		b.md = md
-		return nil
+		return claimError(h.custody.CheckOrderedSize(b.blob, b.persistence, md.Size))
 	case sent == nil && errors.Is(err, store.ErrNotFound):
 		return wire.Errorf(wire.CodeNotFound, "metadata of blob %v", b.blob)
 	case sent == nil:
@@ -63,6 +63,9 @@ func (b *sliverBatch) takeMetadata(ctx context.Context, sent *shard.Metadata) er
 	}
 	if err := sent.Verify(h.params, b.blob); err != nil {
 		return err
+	}
+	if err := h.custody.CheckOrderedSize(b.blob, b.persistence, sent.Size); err != nil {
+		return claimError(err)
 	}
 	b.md, b.unsaved = sent, sent
 	if sent.Size <= smallBlob {
@@ -72,10 +75,13 @@ func (b *sliverBatch) takeMetadata(ctx context.Context, sent *shard.Metadata) er
 	return b.storeSlivers(ctx, nil)
 }
 
-// claimError converts custody's error for a missing claim into the wire's.
+// claimError converts custody's errors about a claim into the wire's.
 func claimError(err error) error {
 	if errors.Is(err, custody.ErrNoClaim) {
 		return errNotRegistered
+	}
+	if errors.Is(err, custody.ErrOrder) {
+		return wire.Errorf(wire.CodeInvalid, "the order names another size than the blob has")
 	}
 	return err
 }
