@@ -38,6 +38,9 @@
 // A file cannot run a script on the origin of the gateway. The page shows pictures, films, sound, PDF and text, each
 // with a fixed type, and everything else is downloaded.
 //
+// A link with a key or a policy shows only bytes that the file's key has authenticated, and its size is proven by the last
+// chunk before anything is shown. A link with neither shows what the gateway sends.
+//
 // The secret of the browser's account stays in the storage of the gateway's origin. The browser keeps it only after a policy
 // has refused the account, so that somebody can let it in.
 //

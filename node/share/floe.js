@@ -11,7 +11,7 @@
 // Files are in the format of age-encryption.org/v1: a header, 16 bytes of nonce, and chunks of 64 KiB, each encrypted
 // by ChaCha20-Poly1305 (RFC 8439).
 const floe = (() => {
-	const chunkSize = 65536, tagSize = 16, headSize = 4096;
+	const chunkSize = 65536, tagSize = 16, sealedSize = chunkSize + tagSize, nonceSize = 16, headSize = 4096;
 	const magic = "age-encryption.org/v1\n";
 	const types = {
 		apng: "image/apng", avif: "image/avif", bmp: "image/bmp", gif: "image/gif", ico: "image/x-icon", jpeg: "image/jpeg", jpg: "image/jpeg",
@@ -136,6 +136,7 @@ const floe = (() => {
 
 	// decrypt opens a message of ChaCha20-Poly1305. It returns null if the key is wrong or the message was changed.
 	function decrypt(key, nonce, sealed, more = new Uint8Array()) {
+		if (sealed.length < tagSize) return null;
 		const text = sealed.subarray(0, sealed.length - tagSize), sizes = new Uint32Array([more.length, 0, text.length, 0]);
 		const sum = new Poly1305(chacha20(key, nonce, 0, new Uint8Array(32)));
 		sum.update(more);
@@ -208,12 +209,14 @@ const floe = (() => {
 	function parseHead(head) {
 		const text = Array.from(head, (b) => String.fromCharCode(b)).join("");
 		if (!text.startsWith(magic)) return null;
-		const end = text.indexOf("\n--- "), line = text.indexOf("\n", end + 4), start = line + 1 + tagSize, sum = fromBase64(text.slice(end + 5, line));
-		if (end < 0 || line < 0 || start > head.length || !sum) throw damaged();
+		const end = text.indexOf("\n--- "), line = text.indexOf("\n", end + 4), start = line + 1 + nonceSize, sumText = text.slice(end + 5, line);
+		if (end < 0 || line < 0 || start > head.length || !/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]$/.test(sumText)) throw damaged();
+		const sum = fromBase64(sumText);
 		return { stanzas: text.slice(0, end).split("\n-> ").slice(1), signed: head.subarray(0, end + 4), sum, nonce: head.subarray(line + 1, start), start };
 	}
 
 	const damaged = () => new Problem("The file is damaged.", "Ask for a new link.");
+	const changed = () => new Problem("The file was changed on its way here.", "Open the link with another gateway.");
 
 	// findLocks returns the parts of a header that only the readers of a policy can open. The comment of package
 	// access/envelope describes them.
@@ -259,9 +262,9 @@ const floe = (() => {
 		return new Problem(reason, answer.status >= 500 || answer.status === 429 ? "Try again in a minute." : next);
 	}
 
-	// ask requests bytes of a file from a gateway.
-	async function ask(url, start, end, signal) {
-		const answer = await send(url, { headers: { Range: `bytes=${start}-${end - 1}` }, signal });
+	// ask requests a range of a file from a gateway, such as "0-99", or "-100" for the last bytes.
+	async function ask(url, range, signal) {
+		const answer = await send(url, { headers: { Range: `bytes=${range}` }, signal });
 		if (answer.ok) return answer;
 		if (answer.status === 400) throw new Problem("This is no link to a shared file.", "Copy it again, from its beginning to its end.");
 		if (answer.status === 404) throw new Problem("This file is no longer there: its time has ended, or it was deleted.", "Ask for a new link.");
@@ -278,7 +281,8 @@ const floe = (() => {
 
 		// chunks yields the bytes from start to end. It fetches the next piece while the caller uses the last one.
 		async *chunks(start, end, signal) {
-			const last = Math.max(Math.ceil(this.size / chunkSize), 1) - 1, until = start < end ? Math.ceil(end / chunkSize) : 0;
+			const wanted = start < end ? Math.ceil(end / chunkSize) : 0, until = Math.min(wanted, this.sealed?.last ?? wanted);
+			const cut = (plain, i) => plain.subarray(Math.max(start - i * chunkSize, 0), end - i * chunkSize);
 			const load = (from, count) => {
 				const piece = { from, until: Math.min(from + count, until), bytes: null };
 				if (from >= until) return null;
@@ -292,21 +296,31 @@ const floe = (() => {
 				next = load(piece.until, count = Math.min(2 * count, largestPiece));
 				for (let i = piece.from; i < piece.until; i++) {
 					const chunk = bytes.subarray(this.place(i) - offset, this.place(i + 1) - offset);
-					const plain = this.sealed ? this.openChunk(chunk, i, i === last) : chunk;
-					yield plain.subarray(Math.max(start - i * chunkSize, 0), end - i * chunkSize);
+					yield cut(this.sealed ? this.openChunk(chunk, i, false) : chunk, i);
 				}
 			}
+			if (until < wanted) yield cut(this.sealed.end.slice(), this.sealed.last); // a copy, which the caller may change
+		}
+
+		// openEnd decrypts the last chunk, which alone proves the size of the file. tail has the last bytes of the stored file,
+		// or is null.
+		async openEnd(tail) {
+			const inside = this.stored - this.sealed.start, last = Math.max(Math.ceil(inside / sealedSize), 1) - 1, length = inside - last * sealedSize;
+			if (length < tagSize || length === tagSize && last > 0) throw changed(); // only an empty file ends with an empty chunk
+			const chunk = tail?.length >= length ? tail.subarray(-length) : await this.load(this.place(last), this.stored);
+			Object.assign(this.sealed, { last, end: this.openChunk(chunk, last, true) });
+			this.size = last * chunkSize + this.sealed.end.length;
 		}
 
 		// place returns where a chunk begins in the stored file.
 		place(i) {
-			return Math.min((this.sealed?.start ?? 0) + i * (chunkSize + (this.sealed ? tagSize : 0)), this.stored);
+			return Math.min((this.sealed?.start ?? 0) + i * (this.sealed ? sealedSize : chunkSize), this.stored);
 		}
 
 		// load returns a part of the stored file. If the connection ends early, it asks again.
 		async load(start, end, signal) {
 			for (let tries = 0; tries < retries; tries++) {
-				const answer = await ask(this.url, start, end, signal);
+				const answer = await ask(this.url, `${start}-${end - 1}`, signal);
 				try {
 					const bytes = new Uint8Array(await answer.arrayBuffer());
 					if (bytes.length === end - start) return bytes;
@@ -322,7 +336,7 @@ const floe = (() => {
 			new DataView(nonce.buffer).setUint32(7, number);
 			nonce[11] = isLast ? 1 : 0;
 			const plain = decrypt(this.sealed.key, nonce, chunk);
-			if (!plain) throw new Problem("The file was changed on its way here.", "Open the link with another gateway.");
+			if (!plain) throw changed();
 			return plain;
 		}
 
@@ -365,20 +379,34 @@ const floe = (() => {
 			name = decodeURIComponent(name);
 		} catch { /* as it is */ }
 		const patch = id.length > 43 ? "by-quilt-patch-id/" : "";
-		return { gateway: base, url: `${base}/v1/blobs/${patch}${id}`, key: key && (fromBase64(key) ?? []), until, name: name || "file" };
+		const isSealed = Boolean(key) || url.searchParams.has("policy");
+		return { gateway: base, url: `${base}/v1/blobs/${patch}${id}`, key: key && (fromBase64(key) ?? []), isSealed, until, name: name || "file" };
 	}
 
-	// open looks a shared file up and checks the key. If a policy decides who reads the file, reader is the account that
+	// fetchTail returns as many of the last bytes of a file as its last chunk can have, or null.
+	async function fetchTail(url) {
+		try {
+			return new Uint8Array(await (await ask(url, `-${sealedSize}`)).arrayBuffer());
+		} catch {
+			return null; // openEnd asks again, and says what is wrong
+		}
+	}
+
+	// open looks a shared file up, and checks its key and its size. If a policy decides who reads the file, reader is the account that
 	// asks for its key: {key, sign(text)}. Errors have a message and, in next, what to do.
 	async function open(link, { reader } = {}) {
-		const { gateway, url, key, until, name } = parseLink(link);
+		const { gateway, url, key, isSealed, until, name } = parseLink(link);
 		if (until && Date.now() >= Date.parse(until) + 86400000) throw new Problem(`This link ended on ${until}.`, "Ask for a new one.");
-		const answer = await ask(url, 0, headSize), head = new Uint8Array(await answer.arrayBuffer());
+		const asked = ask(url, `0-${headSize - 1}`), tail = isSealed ? fetchTail(url) : null;
+		const answer = await asked, head = new Uint8Array(await answer.arrayBuffer());
 		const stored = Number(/\/(\d+)$/.exec(answer.headers.get("Content-Range"))?.[1] ?? head.length);
 		const header = parseHead(head), type = types[name.split(".").pop().toLowerCase()] ?? "application/octet-stream";
-		const sealed = header && { start: header.start, key: hkdf(await findKey(header, key, gateway, reader), header.nonce, "payload") };
-		const inside = stored - (sealed?.start ?? 0), size = sealed ? inside - tagSize * Math.ceil(inside / (chunkSize + tagSize)) : inside;
-		return new SharedFile({ url, name, type, size, stored, sealed });
+		if (!header && isSealed) throw new Problem("The link is for an encrypted file, and the gateway has sent something else.", "Open the link with another gateway.");
+		if (!header) return new SharedFile({ url, name, type, size: stored, stored, sealed: null });
+		const sealed = { start: header.start, key: hkdf(await findKey(header, key, gateway, reader), header.nonce, "payload") };
+		const file = new SharedFile({ url, name, type, stored, sealed });
+		await file.openEnd(stored === head.length ? head : await tail);
+		return file;
 	}
 
 	// restore returns a file from its fields, which another script has sent.

@@ -239,26 +239,31 @@ func readTestdata(t *testing.T, name string) string {
 // The script opens what other implementations have encrypted, in node.
 func TestScript(t *testing.T) {
 	t.Parallel()
+	server, _, want := newGateway(t)
+	runScript(t, server.URL).compare(t, want)
+}
+
+// runScript has node check the cases of a server.
+func runScript(t *testing.T, server string) (r scriptResult) {
+	t.Helper()
 	node, err := exec.LookPath("node")
 	if err != nil {
 		t.Skip("needs node")
 	}
-	server, _, want := newGateway(t)
 	library := httptest.NewRecorder()
 	share.Library().ServeHTTP(library, nil)
 	share.Keys().ServeHTTP(library, nil)
-	script := library.Body.String() + readTestdata(t, "check.js") + fmt.Sprintf("check(floe, %q).then((r) => console.log(JSON.stringify(r)));", server.URL)
+	script := library.Body.String() + readTestdata(t, "check.js") + fmt.Sprintf("check(floe, %q).then((r) => console.log(JSON.stringify(r)));", server)
 	cmd := exec.CommandContext(t.Context(), node)
 	cmd.Stdin, cmd.Stderr = strings.NewReader(script), os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	var r scriptResult
 	if err := json.Unmarshal(out, &r); err != nil {
 		t.Fatalf("%.300s: %v", out, err)
 	}
-	r.compare(t, want)
+	return r
 }
 
 // A page of another origin opens shared files with the script of a gateway.
