@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -23,7 +24,7 @@ import (
 // version lists.
 func TestDeployedMetrics(t *testing.T) {
 	t.Parallel()
-	n, err := devnet.Open(t.Context(), devnet.Config{Dir: t.TempDir(), Nodes: 2, Shards: 4})
+	n, err := devnet.Open(t.Context(), devnet.Config{Dir: t.TempDir(), Nodes: 2, Shards: 4, HTTP: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,6 +44,7 @@ func TestDeployedMetrics(t *testing.T) {
 	})
 	w.Show(n.Node(0))
 	have := scrape(t, w.Addr())
+	maps.Copy(have, scrape(t, n.Card().HTTP)) // with the metrics of a gateway
 	asked := 0
 	for _, expr := range append(dashboardQueries(t), alertQueries(t)...) {
 		for _, name := range regexp.MustCompile(`\b(floe|go|process)_[a-z0-9_]+\b`).FindAllString(expr, -1) {

@@ -43,6 +43,8 @@ type Config struct {
 	Account ledger.Address
 	// Buckets lists the buckets of the account. It may be nil.
 	Buckets func(ctx context.Context) ([]*bucket.Bucket, error)
+	// EndedBuckets lists the buckets of Account that have ended. It may be nil.
+	EndedBuckets func(context.Context) ([]*bucket.EndedError, error)
 	// Access says what the API lets the sender of a request do. Nil: nothing.
 	Access func(*http.Request) httpapi.Access
 	// Node is the node that serves the pages. Nil: a gateway does.

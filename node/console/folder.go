@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
+	"github.com/floe-storage/floe/internal/bucketlife"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/bucket/tree"
 	"github.com/floe-storage/floe/node/describe"
@@ -43,11 +45,15 @@ func folderAddress(bucket, folder, after string) string {
 
 // buildFolder shows a folder of one of the account's buckets.
 func (c *Console) buildFolder(ctx context.Context, query url.Values) (*page, error) {
-	if _, err := c.owned.get(ctx); err != nil {
+	owned, err := c.owned.get(ctx)
+	if err != nil {
 		return nil, err
 	}
 	name, folder := query.Get("bucket"), query.Get("folder")
 	b := c.owned.bucketNamed(name)
+	if i := slices.IndexFunc(owned.ended, func(e *bucket.EndedError) bool { return e.Name == name }); b == nil && i >= 0 {
+		return nil, notThere("floe bucket create NAME --renew makes a bucket that the network keeps paid.", "The %v.", owned.ended[i])
+	}
 	if b == nil {
 		return nil, notThere("The first page lists your buckets, and floe bucket create makes one.", "You have no bucket called %q.", name)
 	}
@@ -55,7 +61,7 @@ func (c *Console) buildFolder(ctx context.Context, query url.Values) (*page, err
 	if err != nil {
 		return nil, err
 	}
-	life, err := b.Life(ctx)
+	life, err := bucketlife.ReadStatus(ctx, b)
 	if err != nil {
 		return nil, err
 	}
@@ -82,6 +88,9 @@ func (c *Console) buildFolder(ctx context.Context, query url.Values) (*page, err
 	p.Says = fmt.Sprintf("Its %s are safe until %s.", describe.Count(b.Tree().Len(), "file"), dates.FormatDate(life.Until))
 	if b.Tree().Len() == 0 {
 		p.Says, p.Next = "It has no files yet.", "floe cp FILE "+name+": stores one here."
+	}
+	if warning := life.Warning(); warning != "" {
+		p.Mood, p.Next = moodWait, "The "+warning+"."
 	}
 	return p, nil
 }

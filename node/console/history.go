@@ -175,6 +175,7 @@ func hashText(tx [32]byte) string {
 var renewalFaults = map[string]string{
 	ledger.NoBalance: "floe bucket fund gives it money", ledger.NoPrice: "storage costs more than its owner allows",
 	ledger.NoCapacity: "no space was left", ledger.NoEpoch: "it is paid for as far ahead as storage is sold",
+	ledger.NoFunds: "its owner's account has too little", ledger.NoMonthly: "floe bucket renew --monthly lets a month cost more",
 }
 
 // describeEvent says what an event means for a blob; "" if it is about something else.

@@ -14,6 +14,7 @@ import (
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/committee/ledgerrpc"
+	"github.com/floe-storage/floe/internal/bucketlife"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/node/describe"
@@ -28,13 +29,14 @@ const (
 
 // homeView is the data of the first page.
 type homeView struct {
-	Account ledger.Address `json:"account"`
-	Balance uint64         `json:"balance"` // FROST
-	Buckets []bucketRow    `json:"buckets"`
-	Files   []fileRow      `json:"files"` // those that end first
-	Total   int            `json:"totalFiles"`
-	Keep    *keepOffer     `json:"keep,omitempty"`
-	Drop    *dropOffer     `json:"-"`
+	Account ledger.Address       `json:"account"`
+	Balance uint64               `json:"balance"` // FROST
+	Buckets []bucketRow          `json:"buckets"`
+	Ended   []*bucket.EndedError `json:"endedBuckets,omitempty"`
+	Files   []fileRow            `json:"files"` // those that end first
+	Total   int                  `json:"totalFiles"`
+	Keep    *keepOffer           `json:"keep,omitempty"`
+	Drop    *dropOffer           `json:"-"`
 }
 
 // More returns how many files are not listed.
@@ -49,7 +51,8 @@ type bucketRow struct {
 	EndEpoch committee.Epoch `json:"endEpoch"`
 	Until    string          `json:"until"`
 	Soon     bool            `json:"endsSoon"`
-	start    committee.Epoch
+	Renewed  bool            `json:"renewed"`           // from the account
+	Warning  string          `json:"warning,omitempty"` // of its end, with the command that prevents it
 	size     uint64
 }
 
@@ -81,6 +84,7 @@ func (f fileRow) Label() string {
 type ownedFiles struct {
 	balance uint64
 	buckets []bucketRow
+	ended   []*bucket.EndedError
 	files   []fileRow
 	partial error // some files could not be read
 }
@@ -224,14 +228,20 @@ func (c *ownedCache) loadBuckets(ctx context.Context, out *ownedFiles) error {
 			return err
 		}
 		known[id] = b
-		life, err := b.Life(ctx)
+		life, err := bucketlife.ReadStatus(ctx, b)
 		if err != nil {
 			return err
 		}
 		pool := b.Pool()
 		out.buckets = append(out.buckets, bucketRow{
-			Name: b.Name(), Public: b.Public(), Files: b.Tree().Len(), Used: pool.Used, Month: life.Month, EndEpoch: life.Until, start: pool.Start, size: pool.Size,
+			Name: b.Name(), Public: b.Public(), Files: b.Tree().Len(), Used: pool.Used, Month: life.Month, EndEpoch: life.Until, size: pool.Size,
+			Soon: life.EndsSoon, Renewed: life.Monthly > 0 && life.Obstacle == "", Warning: life.Warning(),
 		})
+	}
+	if c.cfg.EndedBuckets != nil {
+		if out.ended, err = c.cfg.EndedBuckets(ctx); err != nil {
+			return err
+		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -257,12 +267,12 @@ func (c *Console) buildHome(ctx context.Context, v visit) (*page, error) {
 	}
 	dates := describe.NewCalendar(now.Params, now.System, now.now)
 	view := &homeView{
-		Account: c.cfg.Account, Balance: owned.balance, Total: len(owned.files),
+		Account: c.cfg.Account, Balance: owned.balance, Total: len(owned.files), Ended: owned.ended[:min(len(owned.ended), mostFiles)],
 		Buckets: slices.Clone(owned.buckets), Files: slices.Clone(owned.files[:min(len(owned.files), mostFiles)]),
 	}
 	for i := range view.Buckets {
 		b := &view.Buckets[i]
-		b.Until, b.Soon = dates.FormatDate(b.EndEpoch), dates.EndsSoon(b.start, b.EndEpoch)
+		b.Until = dates.FormatDate(b.EndEpoch)
 	}
 	for i := range view.Files {
 		f := &view.Files[i]
@@ -289,6 +299,9 @@ func (c *Console) buildHome(ctx context.Context, v visit) (*page, error) {
 
 // judgeFiles says how everything is that an account keeps.
 func judgeFiles(owned *ownedFiles, dates describe.Calendar, offer *keepOffer) (mood, says, next string) {
+	if len(owned.files)+len(owned.buckets) == 0 && len(owned.ended) > 0 {
+		return moodWait, "Nothing is stored any more.", "floe bucket create NAME --renew makes a bucket that the network keeps paid."
+	}
 	if len(owned.files)+len(owned.buckets) == 0 {
 		return moodGood, "Nothing is stored yet.", "Drop a file here, or use floe store FILE."
 	}
@@ -309,6 +322,8 @@ func judgeFiles(owned *ownedFiles, dates describe.Calendar, offer *keepOffer) (m
 		return moodBad, fmt.Sprintf("Parts of %s are missing.", describe.Count(broken, "file")), "Store them again with floe store FILE: it brings back only what is missing."
 	case offer != nil:
 		return moodWait, fmt.Sprintf("%s on %s.", endSoon(offer), dates.FormatDate(first)), offer.Advice
+	case slices.ContainsFunc(owned.buckets, func(b bucketRow) bool { return b.Warning != "" }):
+		return moodWait, "A bucket will end unless you act.", "Below the buckets you find what prevents that."
 	}
 	return moodGood, fmt.Sprintf("Everything that you store is safe until %s.", dates.FormatDate(first)), ""
 }

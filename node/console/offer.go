@@ -119,7 +119,7 @@ func offerAll(now snapshot, owned *ownedFiles, dates describe.Calendar, v visito
 		}
 	}
 	for _, b := range owned.buckets {
-		if len(o.Buckets) < maxFields/2 && dates.EndsSoon(b.start, b.EndEpoch) && o.add(now, b.size, b.EndEpoch) {
+		if len(o.Buckets) < maxFields/2 && b.Soon && o.add(now, b.size, b.EndEpoch) {
 			o.Buckets = append(o.Buckets, b.Name)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/committee/light"
+	"github.com/floe-storage/floe/internal/bucketlife"
 	"github.com/floe-storage/floe/node"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/card"
@@ -40,7 +41,8 @@ type Net struct {
 	log     *slog.Logger
 	token   string // controls the network; set with server
 
-	gateway *client.Session // a peer of its own, behind the HTTP API
+	gateway *client.Session    // a peer of its own, behind the HTTP API
+	keeper  *bucketlife.Keeper // of the gateway's buckets; set with server
 	server  *http.Server
 	serving sync.WaitGroup // the HTTP server and its background work
 
@@ -226,9 +228,13 @@ func (n *Net) serveAPI(life context.Context, listener net.Listener) error {
 	if err != nil {
 		return err
 	}
+	n.keeper = bucketlife.NewKeeper(bucketlife.Config{
+		Session: n.gateway, Buckets: bucket.Config{Logger: n.log, Anchors: &bucket.Anchors{}}, Extend: true,
+		Say: func(text string) { n.log.WarnContext(life, "the end of a bucket", "notice", text) },
+	})
 	at, ok := listener.Addr().(*net.TCPAddr)
 	handler, err := httpapi.New(httpapi.Config{
-		Blobs: httpapi.Of(n.gateway), Proof: prove, Logger: n.log, LocalOnly: ok && at.IP.IsLoopback(), Buckets: bucket.NewOpener(n.gateway, bucket.Config{Logger: n.log}), Keys: keys,
+		Blobs: httpapi.Of(n.gateway), Proof: prove, Logger: n.log, LocalOnly: ok && at.IP.IsLoopback(), Buckets: bucket.NewOpener(n.gateway, n.bucketConfig()), Keys: keys,
 		Origins: strings.FieldsFunc(n.cfg.Origins, func(r rune) bool { return r == ',' }),
 		Publish: httpapi.Publishing{
 			Manage: true, Spill: space, Uploads: filepath.Join(dir, "uploads"), // its objects belong to anybody who tries it out
@@ -259,7 +265,8 @@ func (n *Net) serveAPI(life context.Context, listener net.Listener) error {
 	if err != nil {
 		return err
 	}
-	n.serving.Go(func() { _ = pages.Run(ctx) }) // ends with Close, and returns no error
+	n.serving.Go(func() { _ = pages.Run(ctx) })    // ends with Close, and returns no error
+	n.serving.Go(func() { _ = n.keeper.Run(ctx) }) // the same
 	n.server = httpapi.NewServer(pages)
 	n.server.RegisterOnShutdown(pages.EndStreams)
 	n.server.BaseContext = func(net.Listener) context.Context { return life }
@@ -273,6 +280,11 @@ func (n *Net) serveAPI(life context.Context, listener net.Listener) error {
 		}
 	})
 	return nil
+}
+
+// bucketConfig returns how the network's gateways use buckets.
+func (n *Net) bucketConfig() bucket.Config {
+	return bucket.Config{Logger: n.log, Writing: n.keeper.Writing}
 }
 
 // Close stops everything and waits until it has stopped. It may be called again.

@@ -51,7 +51,7 @@ func (n *Net) routeRequests(api *httpapi.API, desk *controls.Server, objects *s3
 // gatherMetrics collects the metrics of the running nodes and the gateway.
 func (n *Net) gatherMetrics(api prometheus.Gatherer) ([]*dto.MetricFamily, error) {
 	n.mu.Lock()
-	all := prometheus.Gatherers{api}
+	all := prometheus.Gatherers{api, n.keeper.Metrics()}
 	for _, m := range n.members {
 		if m.isUp() {
 			all = append(all, labelMetrics(m.run.Metrics(), m.name))

@@ -19,6 +19,9 @@ func (n *Net) newConsole(handler *httpapi.API, api http.Handler) (*console.Conso
 		Buckets: func(ctx context.Context) ([]*bucket.Bucket, error) {
 			return bucket.List(ctx, n.gateway, bucket.Config{Logger: n.log})
 		},
+		EndedBuckets: func(ctx context.Context) ([]*bucket.EndedError, error) {
+			return bucket.ListEnded(ctx, n.gateway, bucket.Config{})
+		},
 		LastBlock: func(ctx context.Context) (time.Time, error) {
 			h, err := n.gateway.Ledger.Header(ctx, 0)
 			return h.Time, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"path/filepath"
 
-	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/httpapi/spill"
 	"github.com/floe-storage/floe/node/s3"
 )
@@ -19,7 +18,7 @@ func (n *Net) openS3(ctx context.Context, dir string, space *spill.Space) (*s3.G
 		return nil, err
 	}
 	g, err := s3.New(s3.Config{
-		Session: n.gateway, Keys: keys, Spill: space, Uploads: filepath.Join(dir, "s3"), Buckets: bucket.Config{Logger: n.log}, Logger: n.log,
+		Session: n.gateway, Keys: keys, Spill: space, Uploads: filepath.Join(dir, "s3"), Buckets: n.bucketConfig(), Logger: n.log,
 	})
 	if err != nil {
 		return nil, err

@@ -94,6 +94,9 @@ func (a *api) readableBucket(ctx context.Context, r *http.Request, path string) 
 		return nil, err
 	}
 	b, err := a.buckets.Open(ctx, owner, name)
+	if errors.Is(err, bucket.ErrEnded) && a.mayRead(r, path) != nil {
+		err = bucket.ErrNoBucket
+	}
 	if err != nil {
 		return nil, bucketProblem(err)
 	}
@@ -148,6 +151,8 @@ func (a *api) isLocalRequest(r *http.Request) bool {
 // are.
 func bucketProblem(err error) error {
 	switch {
+	case errors.Is(err, bucket.ErrNoBucket) && errors.Is(err, bucket.ErrEnded):
+		return &problem{code: http.StatusNotFound, status: statusNotFound, reason: reasonNoBucket, message: err.Error()}
 	case errors.Is(err, bucket.ErrNoBucket):
 		return &problem{code: http.StatusNotFound, status: statusNotFound, reason: reasonNoBucket, message: "no such bucket"}
 	case errors.Is(err, fs.ErrNotExist):

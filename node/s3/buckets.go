@@ -124,8 +124,12 @@ func (q *request) createBucket() error {
 	if err != nil {
 		return err
 	}
-	epochs := cmp.Or(g.cfg.Epochs, bucket.UsualEpochs(network.Params))
-	_, err = bucket.Create(q.Context(), g.cfg.Session, q.bucket, bucket.CreateOptions{Epochs: epochs}, g.cfg.Buckets)
+	opt := bucket.UsualOptions(network)
+	opt.Epochs = cmp.Or(g.cfg.Epochs, opt.Epochs)
+	if !g.cfg.Renew {
+		opt.Monthly = 0
+	}
+	_, err = bucket.Create(q.Context(), g.cfg.Session, q.bucket, opt, g.cfg.Buckets)
 	if errors.Is(err, bucket.ErrExists) {
 		return s3error.ErrBucketOwned.With("BucketName", q.bucket)
 	}

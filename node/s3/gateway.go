@@ -33,6 +33,8 @@ type Config struct {
 	Buckets bucket.Config
 	// Epochs is for how many epochs new buckets are paid; 0: half a year.
 	Epochs uint32
+	// Renew lets the network keep new buckets paid from the account, if it can do that.
+	Renew bool
 	// Domains are names of this gateway, such as s3.example.org. Clients may then ask for a bucket at
 	// BUCKET.s3.example.org. Names below localhost always work.
 	Domains []string
@@ -214,7 +216,11 @@ func (q *request) openOther(name string) (*bucket.Bucket, error) {
 	}
 	b, err := q.gateway.buckets.Open(q.Context(), ledger.Address{}, name)
 	if errors.Is(err, bucket.ErrNoBucket) {
-		return nil, s3error.ErrNoSuchBucket.With("BucketName", name)
+		missing := s3error.ErrNoSuchBucket.With("BucketName", name)
+		if errors.Is(err, bucket.ErrEnded) {
+			missing.Message = "The " + err.Error() + "."
+		}
+		return nil, missing
 	}
 	return b, err
 }

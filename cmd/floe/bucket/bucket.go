@@ -13,7 +13,6 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/connect"
 	"github.com/floe-storage/floe/cmd/floe/resolve"
-	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/bucket/tree"
 	"github.com/floe-storage/floe/node/client"
@@ -83,11 +82,14 @@ func openBucket(ctx context.Context, a *cli.App, n *connect.Flags, s *client.Ses
 		return nil, err
 	}
 	b, err := bucket.Open(ctx, s, p.bucket, cfg)
+	if errors.Is(err, bucket.ErrEnded) {
+		return nil, withEndedHint(err)
+	}
 	if errors.Is(err, bucket.ErrNoBucket) {
 		return nil, cli.WithHint(err, "floe bucket list shows your buckets, floe bucket create "+p.bucket+" makes this one")
 	}
 	if err == nil {
-		warnOfEnd(ctx, a, s, b)
+		warnOfEnd(ctx, a, b)
 	}
 	return b, err
 }
@@ -142,26 +144,28 @@ account's key, or its 24 words, every file is found again on any machine.
 A private bucket is encrypted on this machine. Only how many files it has, their
 sizes and when they were written is public.`,
 		newCreateCommand(a), newListCommand(a), newExtendCommand(a), newShareCommand(a), newUnshareCommand(a),
-		newKeyCommand(a), newCleanCommand(a), newFundCommand(a), newLimitCommand(a), newDeleteCommand(a))
+		newKeyCommand(a), newCleanCommand(a), newRenewCommand(a), newFundCommand(a), newLimitCommand(a), newDeleteCommand(a))
 }
 
 func newCreateCommand(a *cli.App) *cobra.Command {
 	var net connect.Flags
 	var public bool
 	var fund, policy string
-	var length string // in epochs
+	var life lifeFlags
 	cmd := &cobra.Command{
 		Use:   "create NAME",
 		Short: "make an empty bucket",
 		Long: `create makes an empty bucket. It grows by itself when files are stored, and all
-files in it end together, unless floe bucket extend moves that end.
+files in it end together when its paid time is over. With --renew, the network keeps
+it paid from your account. On a terminal, create offers that.
 
 The names of files, their contents and times are encrypted, unless --public
 lets everybody read them. With --policy, whoever the policy allows can read them, too,
 as OWNER/BUCKET: with your address. See floe policy.
 
 Examples:
-  floe bucket create photos --epochs 10
+  floe bucket create photos --renew
+  floe bucket create drafts --epochs 10
   floe bucket create website --public
   floe bucket create minutes --policy 0x1f…` + cli.ExitHelp(cli.ExitUnavailable, cli.ExitFunds, cli.ExitWrongNetwork, cli.ExitExists, cli.ExitRefused),
 		Args: cli.ExactArgs(1, "the name of a bucket"),
@@ -177,21 +181,15 @@ Examples:
 				}
 			}
 			return net.WithSession(cmd.Context(), a, true, func(ctx context.Context, s *client.Session) error {
-				known, err := s.Network(ctx)
-				if err != nil {
-					return err
-				}
 				cfg, err := connect.BucketConfig(a, &net, "")
 				if err != nil {
 					return err
 				}
-				epochs := defaultBucketLife(known.Params)
-				if cmd.Flags().Changed("epochs") {
-					if epochs, err = resolve.ParseEpochs(length); err != nil {
-						return err
-					}
+				opt, err := life.createOptions(ctx, s)
+				if err != nil {
+					return err
 				}
-				opt := bucket.CreateOptions{Public: public, Epochs: epochs}
+				opt.Public = public
 				if policy != "" {
 					if opt.Policy, _, err = findSealer(ctx, a, s, policy); err != nil {
 						return err
@@ -204,6 +202,12 @@ Examples:
 				if err == nil && amount > 0 {
 					err = byRules(b.Fund(ctx, amount))
 				}
+				if err == nil {
+					err = life.offerRenewal(ctx, a, b)
+				}
+				if err == nil {
+					err = tellLife(ctx, a, b)
+				}
 				if err != nil {
 					return err
 				}
@@ -211,7 +215,7 @@ Examples:
 			})
 		},
 	}
-	cmd.Flags().StringVar(&length, "epochs", "", "how many epochs it is paid for, the running one included (default: half a year, or as long as can be)")
+	life.addFlags(cmd, "it")
 	cmd.Flags().StringVar(&fund, "fund", "", "money from which the network extends it, such as 10WAL; see floe bucket fund")
 	cmd.Flags().BoolVar(&public, "public", false, "let everybody read it")
 	cmd.Flags().StringVar(&policy, "policy", "", "let the readers of this policy read it")
@@ -220,19 +224,13 @@ Examples:
 	return cmd
 }
 
-// defaultBucketLife returns the number of epochs in half a year, but not more than the network sells at once.
-func defaultBucketLife(p ledger.Params) uint32 {
-	const halfYear = 182 * 24 * 3600 * 1000 // ms
-	return uint32(min(halfYear/max(p.EpochDuration, 1)+1, uint64(p.MaxEpochsAhead)))
-}
-
 func newListCommand(a *cli.App) *cobra.Command {
 	var net connect.Flags
 	cmd := &cobra.Command{
 		Use:   "list [ADDRESS]",
 		Short: "list buckets, how full they are and when they end",
 		Long: `list prints the buckets that an address, or one of your accounts by its name,
-has and that your account can read.
+has and that your account can read. It also says which have ended, and when.
 
 Examples:
   floe bucket list
@@ -249,7 +247,11 @@ Examples:
 				if err != nil {
 					return err
 				}
-				return printBuckets(ctx, a, s, all)
+				ended, err := listEnded(ctx, s, cfg, all)
+				if err != nil {
+					return err
+				}
+				return printBuckets(ctx, a, s, all, ended...)
 			})
 		},
 	}

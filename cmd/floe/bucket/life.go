@@ -10,12 +10,15 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/connect"
 	"github.com/floe-storage/floe/committee/ledger"
+	"github.com/floe-storage/floe/internal/bucketlife"
 	"github.com/floe-storage/floe/node/bucket"
-	"github.com/floe-storage/floe/node/client"
 )
 
 // byRules adds a hint to an error if the network's rules do not extend buckets yet.
 func byRules(err error) error {
+	if errors.Is(err, bucket.ErrNoRenewal) {
+		return cli.WithHint(err, "until its operators have voted for that, floe bucket fund keeps a bucket")
+	}
 	if errors.Is(err, bucket.ErrRules) {
 		return cli.WithHint(err, fmt.Sprintf("its operators vote for them with floe params upgrade %d EPOCH DIGEST --node NODE; until then floe bucket extend keeps a bucket", ledger.RenewalVersion))
 	}
@@ -30,6 +33,7 @@ func newFundCommand(a *cli.App) *cobra.Command {
 		Long: `fund gives a bucket money of your account. Whenever less than three epochs are
 paid for, the network buys more with it, whether or not anything of yours is
 running. floe bucket list says how long it lasts. --back takes money out again.
+For a bucket that is renewed from an account, this money is the reserve.
 
 Examples:
   floe bucket fund photos 10WAL
@@ -110,19 +114,18 @@ Examples:
 	return cmd
 }
 
-// warnOfEnd warns on standard error if a bucket ends soon in spite of its balance.
-func warnOfEnd(ctx context.Context, a *cli.App, s *client.Session, b *bucket.Bucket) {
-	dates, err := connect.FetchCalendar(ctx, s)
-	if err != nil || a.JSON {
+// warnOfEnd warns on standard error if a bucket ends soon, or cannot be renewed.
+func warnOfEnd(ctx context.Context, a *cli.App, b *bucket.Bucket) {
+	if a.JSON {
 		return
 	}
-	life, err := b.Life(ctx)
-	if err != nil || !connect.BucketEndsSoon(dates, b.Pool(), life) {
-		return
+	status, err := bucketlife.ReadStatus(ctx, b)
+	if err == nil && status.Warning() != "" {
+		a.PrintNotice("%s", status.Warning())
 	}
-	advice := fmt.Sprintf("floe bucket fund %s AMOUNT keeps them, a month costs %s", b.Name(), cli.FormatAmount(life.Month))
-	if life.TooDear {
-		advice = fmt.Sprintf("storage costs more than your limit: floe bucket limit %s AMOUNT raises it, a month costs %s", b.Name(), cli.FormatAmount(life.Month))
-	}
-	a.PrintNotice("bucket %s and its files end on %s; %s", b.Name(), dates.FormatEpoch(life.Until), advice)
+}
+
+// withEndedHint adds a hint to the error about a bucket that has ended.
+func withEndedHint(err error) error {
+	return cli.WithHint(err, "its files are gone; floe bucket create NAME --renew makes one that the network keeps paid")
 }

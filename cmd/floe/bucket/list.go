@@ -31,13 +31,16 @@ type bucketReport struct {
 	Used    uint64             `json:"used"`    // the part of Size that is in use
 	End     committee.Epoch    `json:"endEpoch"`
 
-	Until     committee.Epoch `json:"lastsUntilEpoch"`     // once the balance is used up
-	Balance   uint64          `json:"balance"`             // FROST from which the network extends the bucket
-	Month     uint64          `json:"monthCost"`           // FROST
-	MostPrice uint64          `json:"mostPrice,omitempty"` // FROST per unit and epoch
+	Until     committee.Epoch `json:"lastsUntilEpoch"`           // once the balance is used up
+	Balance   uint64          `json:"balance"`                   // FROST from which the network extends the bucket
+	Month     uint64          `json:"monthCost"`                 // FROST
+	MostPrice uint64          `json:"mostPrice,omitempty"`       // FROST per unit and epoch
+	Monthly   uint64          `json:"monthly"`                   // FROST that a month may cost while it is renewed from the account; 0: it is not
+	Obstacle  string          `json:"renewalObstacle,omitempty"` // why that is not possible now
+	EndsSoon  bool            `json:"endsSoon"`
 }
 
-func printBuckets(ctx context.Context, a *cli.App, s *client.Session, all []*bucket.Bucket) error {
+func printBuckets(ctx context.Context, a *cli.App, s *client.Session, all []*bucket.Bucket, ended ...*bucket.EndedError) error {
 	reports := make([]bucketReport, len(all))
 	for i, b := range all {
 		pool := b.Pool()
@@ -47,13 +50,17 @@ func printBuckets(ctx context.Context, a *cli.App, s *client.Session, all []*buc
 		}
 		reports[i] = bucketReport{
 			b.Name(), pool.Owner.String(), pool.ID, b.Public(), append([]string{}, b.Readers()...), pool.Size, pool.Used, pool.End,
-			life.Until, life.Balance, life.Month, life.MostPrice,
+			life.Until, life.Balance, life.Month, life.MostPrice, life.Monthly, life.Obstacle, life.EndsSoon,
 		}
 	}
 	if a.JSON {
 		return a.PrintJSON(struct {
-			Buckets []bucketReport `json:"buckets"`
-		}{reports})
+			Buckets []bucketReport       `json:"buckets"`
+			Ended   []*bucket.EndedError `json:"ended,omitempty"`
+		}{reports, ended})
+	}
+	for _, e := range ended {
+		a.PrintNotice("%v", e)
 	}
 	if len(all) == 0 {
 		a.PrintNotice("no buckets; floe bucket create NAME makes one")
@@ -64,7 +71,7 @@ func printBuckets(ctx context.Context, a *cli.App, s *client.Session, all []*buc
 		return err
 	}
 	w := tabwriter.NewWriter(a.Out, 0, 0, 2, ' ', 0)
-	cli.WriteRow(w, "BUCKET", "READERS", "USED", "A MONTH", "BALANCE", "UNTIL")
+	cli.WriteRow(w, "BUCKET", "READERS", "USED", "A MONTH", "BALANCE", "UNTIL", "RENEWAL")
 	for _, r := range reports {
 		readers := "you"
 		switch {
@@ -73,7 +80,7 @@ func printBuckets(ctx context.Context, a *cli.App, s *client.Session, all []*buc
 		case len(r.Readers) > 0:
 			readers = fmt.Sprintf("you and %d", len(r.Readers))
 		}
-		cli.WriteRow(w, r.Name, readers, cli.FormatSize(r.Used), cli.FormatWAL(r.Month)+" WAL", cli.FormatWAL(r.Balance)+" WAL", dates.FormatEpoch(r.Until))
+		cli.WriteRow(w, r.Name, readers, cli.FormatSize(r.Used), cli.FormatWAL(r.Month)+" WAL", cli.FormatWAL(r.Balance)+" WAL", dates.FormatEpoch(r.Until), formatRenewal(r.Monthly, r.Obstacle))
 	}
 	return w.Flush()
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/connect"
-	"github.com/floe-storage/floe/cmd/floe/resolve"
+	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/node/httpapi"
@@ -33,11 +33,13 @@ type publishReport struct {
 	Same    int    `json:"same"`    // files that were there
 	Bytes   int64  `json:"bytes"`   // stored
 	Cost    uint64 `json:"cost"`    // FROST
+
+	End committee.Epoch `json:"endEpoch"`
 }
 
 func printPublished(a *cli.App, r *publish.Result, gateway *url.URL) error {
 	name := site.Name{Pool: r.Bucket.Pool().ID}
-	report := publishReport{r.Bucket.Name(), name.String(), siteURL(gateway, name), r.Changed, r.Removed, r.Same, r.Bytes, r.Cost}
+	report := publishReport{r.Bucket.Name(), name.String(), siteURL(gateway, name), r.Changed, r.Removed, r.Same, r.Bytes, r.Cost, r.Bucket.Pool().End}
 	if a.JSON {
 		return a.PrintJSON(report)
 	}
@@ -50,7 +52,7 @@ func newSitePublishCommand(a *cli.App) *cobra.Command {
 	var net connect.Flags
 	var gateway gatewayFlag
 	var name string
-	var length string // in epochs
+	var life lifeFlags
 	cmd := &cobra.Command{
 		Use:   "publish DIR",
 		Short: "put a folder on the network as a website",
@@ -61,8 +63,11 @@ see all changes at once, at the same address.
 The rules in ws-resources.json, _redirects and _headers are checked before
 anything is paid. Files whose names begin with a dot stay on this machine.
 
+A site ends when its paid time is over. With --renew, the network keeps it paid from
+your account. On a terminal, publish offers that for a new site.
+
 Examples:
-  floe site publish dist
+  floe site publish dist --renew
   floe site publish ~/blog/public --name blog --epochs 10` + cli.ExitHelp(cli.ExitUnavailable, cli.ExitFunds, cli.ExitWrongNetwork, cli.ExitRefused),
 		Args: cli.ExactArgs(1, "a folder"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -81,12 +86,12 @@ Examples:
 				return cli.WrongUsage(err, "name the site, such as --name blog")
 			}
 			return net.WithSession(cmd.Context(), a, true, func(ctx context.Context, s *client.Session) error {
-				return publishSite(ctx, a, cmd, &net, s, folder, name, length, gateway)
+				return publishSite(ctx, a, &net, s, folder, name, &life, gateway)
 			})
 		},
 	}
 	cmd.Flags().StringVar(&name, "name", "", "the bucket of the site (default: the name of the folder, or of the one around dist, public and the like)")
-	cmd.Flags().StringVar(&length, "epochs", "", "how many epochs a new site is paid for, the running one included (default: half a year, or as long as can be)")
+	life.addFlags(cmd, "a new site")
 	net.AddFlags(cmd, true)
 	gateway.addFlag(cmd)
 	return cmd
@@ -108,7 +113,7 @@ func readSite(ctx context.Context, a *cli.App, dir string) (*publish.Folder, err
 	return folder, nil
 }
 
-func publishSite(ctx context.Context, a *cli.App, cmd *cobra.Command, n *connect.Flags, s *client.Session, folder *publish.Folder, name, length string, gateway gatewayFlag) error {
+func publishSite(ctx context.Context, a *cli.App, n *connect.Flags, s *client.Session, folder *publish.Folder, name string, life *lifeFlags, gateway gatewayFlag) error {
 	u, err := gateway.resolveGateway(ctx, a, n, s)
 	if err != nil {
 		return err
@@ -117,28 +122,35 @@ func publishSite(ctx context.Context, a *cli.App, cmd *cobra.Command, n *connect
 	if err != nil {
 		return err
 	}
-	known, err := s.Network(ctx)
+	opt, err := life.createOptions(ctx, s)
 	if err != nil {
 		return err
 	}
-	epochs := defaultBucketLife(known.Params)
-	if cmd.Flags().Changed("epochs") {
-		if epochs, err = resolve.ParseEpochs(length); err != nil {
-			return err
-		}
-	}
 	progress := a.NewProgress()
 	r, err := folder.Publish(ctx, s, name, publish.Options{
-		Epochs: epochs, Config: cfg, Progress: func(done, all int64) { progress.ShowStep("store", done, all) },
+		Epochs: opt.Epochs, Monthly: opt.Monthly, Config: cfg, Progress: func(done, all int64) { progress.ShowStep("store", done, all) },
 	})
 	progress.End()
 	if errors.Is(err, publish.ErrPrivate) {
 		return cli.WithHint(err, "choose another --name, and the site gets a bucket of its own")
 	}
+	if err == nil && !r.New && life.wantsRenewal() {
+		err = renewBucket(ctx, r.Bucket, uint64(life.monthly))
+	}
 	if err != nil {
 		return err
 	}
-	return printPublished(a, r, u)
+	if err := printPublished(a, r, u); err != nil {
+		return err
+	}
+	if !r.New {
+		warnOfEnd(ctx, a, r.Bucket)
+		return nil
+	}
+	if err := life.offerRenewal(ctx, a, r.Bucket); err != nil {
+		return err
+	}
+	return tellLife(ctx, a, r.Bucket)
 }
 
 func newSiteServeCommand(a *cli.App) *cobra.Command {

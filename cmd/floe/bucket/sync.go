@@ -12,6 +12,7 @@ import (
 
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/connect"
+	"github.com/floe-storage/floe/internal/bucketlife"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/bucket/tree"
 	"github.com/floe-storage/floe/node/client"
@@ -23,6 +24,7 @@ const watchPause = 3 * time.Second
 // syncOptions configures how to synchronize a folder and a bucket.
 type syncOptions struct {
 	remove, dry, watch bool
+	noExtend           bool
 	which              fileFilter
 }
 
@@ -39,7 +41,8 @@ kept.
 
 --delete also removes what the source does not have. --exclude and --include
 take patterns; one without a slash is about names in every folder. --watch goes
-on until Ctrl-C.
+on until Ctrl-C. It extends the bucket that it writes to before that ends, unless
+--no-extend is given, and warns of an end that it does not prevent.
 
 Examples:
   floe sync ~/Pictures photos: --exclude '*.tmp'
@@ -76,6 +79,7 @@ Examples:
 	f.BoolVar(&w.remove, "delete", false, "remove from the target what the source does not have")
 	f.BoolVar(&w.dry, "dry-run", false, "say what would be done, and do nothing")
 	f.BoolVar(&w.watch, "watch", false, "go on, and copy changes as they come")
+	f.BoolVar(&w.noExtend, "no-extend", false, "with --watch: pay for no more time, and only warn before the bucket ends")
 	f.StringArrayVar(&w.which.exclude, "exclude", nil, "leave out files that match this pattern; may be given again")
 	f.StringArrayVar(&w.which.include, "include", nil, "take files that match this pattern although they are excluded; may be given again")
 	net.AddFlags(cmd, true)
@@ -83,7 +87,20 @@ Examples:
 }
 
 func syncFolder(ctx context.Context, a *cli.App, b *bucket.Bucket, p bucketPath, dir string, up bool, w syncOptions) error {
+	keeper := bucketlife.NewKeeper(bucketlife.Config{
+		Session: b.Session(), Extend: up && !w.noExtend, Say: func(text string) { a.PrintNotice("%s", text) },
+	})
+	keeper.Writing(b)
 	for {
+		if w.watch && !w.dry {
+			err := keeper.Check(ctx, b)
+			if errors.Is(err, bucket.ErrEnded) {
+				return withEndedHint(err)
+			}
+			if err != nil && ctx.Err() == nil {
+				a.PrintNotice("%v; trying again", err)
+			}
+		}
 		left, err := copyChanges(ctx, a, b, p, dir, up, w)
 		if err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/config"
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/committee/ledger"
+	"github.com/floe-storage/floe/internal/bucketlife"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/node/describe"
@@ -96,12 +97,6 @@ func remindOfEnds(ctx context.Context, a *cli.App, session *client.Session) {
 	}
 }
 
-// BucketEndsSoon reports whether a bucket ends soon. The network extends a bucket with a balance only shortly before its
-// end, which is no reason to warn.
-func BucketEndsSoon(dates Calendar, pool ledger.Pool, life bucket.Life) bool {
-	return dates.EndsSoon(pool.Start, life.Until) || life.Funded && life.Until == life.End && life.End < dates.Epoch+3
-}
-
 // warnOfPools warns in one line if buckets and pools of an account end soon.
 func warnOfPools(ctx context.Context, a *cli.App, s *client.Session, owner ledger.Address, dates Calendar) {
 	soon, first := 0, committee.Epoch(0)
@@ -116,7 +111,7 @@ func warnOfPools(ctx context.Context, a *cli.App, s *client.Session, owner ledge
 			if err != nil {
 				return err
 			}
-			if p.End > dates.Epoch && BucketEndsSoon(dates, p, life) {
+			if p.End > dates.Epoch && bucketlife.InDanger(life) {
 				if soon++; first == 0 || life.Until < first {
 					first = life.Until
 				}
@@ -125,7 +120,7 @@ func warnOfPools(ctx context.Context, a *cli.App, s *client.Session, owner ledge
 		return nil
 	})
 	if err == nil && soon > 0 && !a.JSON {
-		a.PrintNotice("%s of account %v will end soon, the first on %s: floe bucket list shows them, floe bucket fund keeps them", cli.FormatCount(soon, "bucket"), owner, dates.FormatEpoch(first))
+		a.PrintNotice("%s of account %v will end soon, the first on %s: floe bucket list shows them, floe bucket renew or fund keeps them", cli.FormatCount(soon, "bucket"), owner, dates.FormatEpoch(first))
 	}
 }
 

@@ -1,5 +1,6 @@
 # Alert rules for Prometheus: they fire when a storage node needs its operator. Prometheus must read
-# /metrics of each node (metrics in node.yaml) in a job called floe.
+# /metrics of each node (metrics in node.yaml) in a job called floe. The rules about buckets need
+# the metrics of a gateway (--metrics-address), in a job of any other name.
 #
 #   promtool check rules alerts.yaml
 groups:
@@ -150,3 +151,26 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has nearly all files open that it may"
           action: "Raise LimitNOFILE in its unit."
+  - name: floe-buckets
+    rules:
+      - alert: FloeBucketEnding
+        expr: floe_buckets_ending > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} buckets of {{ $labels.instance }} will end with all their files"
+          action: "floe bucket list shows which, and what stops a renewal; floe bucket renew keeps one."
+      - alert: FloeBucketEndsThisWeek
+        expr: floe_buckets_first_end_time_seconds - time() < 7 * 86400 and floe_buckets_ending > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "a bucket of {{ $labels.instance }} ends within a week, with all its files"
+          action: "floe bucket list shows which; floe bucket renew or floe bucket extend keeps it."
+      - alert: FloeBucketsNotChecked
+        expr: time() - floe_buckets_checked_time_seconds > 2 * 3600
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot check when its buckets end"
+          action: "Its log says why; floe bucket list shows the ends."

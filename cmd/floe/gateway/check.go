@@ -22,11 +22,8 @@ func (g *gateway) checkGatewayFlags() error {
 		}
 		g.cfg.Proxies = append(g.cfg.Proxies, p)
 	}
-	if g.metrics != "" && !g.shown && !isLoopback(g.metrics) {
-		return cli.WrongUsage(
-			fmt.Errorf("metrics on %s would tell everybody what this gateway does", g.metrics),
-			"serve them on 127.0.0.1, or say that it is meant with --metrics-open-to-everybody",
-		)
+	if err := g.metrics.check(); err != nil {
+		return err
 	}
 	var err error
 	if g.roles&httpapi.Aggregator != 0 {

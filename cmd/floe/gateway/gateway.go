@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
 	"github.com/floe-storage/floe/cmd/floe/cli"
@@ -44,8 +45,7 @@ type gateway struct {
 	network connect.Flags
 	roles   httpapi.Role
 	bind    string
-	metrics string // address of the metrics; "": none
-	shown   bool   // everybody may read the metrics
+	metrics metricsFlags
 	proxies []string
 	cfg     httpapi.Config
 
@@ -61,6 +61,7 @@ type gateway struct {
 	spent         int
 	quota         quota.Config
 	open          bool // everybody may use the gateway
+	noExtend      bool // it only warns before buckets end
 	ownDomains    bool // TXT records may name sites
 	uploadsAtRest time.Duration
 }
@@ -71,8 +72,7 @@ func (g *gateway) addFlags(cmd *cobra.Command) {
 	_ = f.MarkHidden("timeout") // a gateway runs until it is stopped
 	f.StringVarP(&g.bind, "bind-address", "a", cli.DefaultBind, "where it listens; port 0 takes any")
 	f.StringVar(&g.blocklist, "blocklist", "", "file of blob IDs that are neither served nor stored; read again when it changes")
-	f.StringVar(&g.metrics, "metrics-address", "", "where it serves metrics for Prometheus, such as 127.0.0.1:27182 (default: nowhere)")
-	f.BoolVar(&g.shown, "metrics-open-to-everybody", false, "serve the metrics to others than this machine")
+	g.metrics.addFlags(cmd)
 	f.StringSliceVar(&g.proxies, "proxies", nil, "networks, such as 10.0.0.0/8, of proxies whose X-Forwarded-For is believed")
 }
 
@@ -107,6 +107,7 @@ func (g *gateway) addWriteFlags(cmd *cobra.Command) {
 	f.Int64Var(&g.quota.Bytes, "quota-bytes", 0, "bytes that each client stores in a window (default: any number)")
 	f.DurationVar(&g.quota.Window, "quota-window", time.Minute, "that window")
 	f.BoolVar(&p.Manage, "manage-objects", false, "let everybody who may store delete and extend what this account has; tokens say it themselves")
+	f.BoolVar(&g.noExtend, "no-extend", false, noExtendUsage)
 	cli.AddOriginFlag(cmd, &g.cfg.Origins)
 	f.BoolVar(&g.open, "open-to-everybody", false, "serve others than this machine without asking for tokens")
 }
@@ -151,8 +152,8 @@ func (g *gateway) serve(ctx context.Context, a *cli.App) (err error) {
 	}
 	defer listener.Close() //nolint:errcheck // the server has closed it
 	var measures *metricsServer
-	if g.metrics != "" {
-		if measures, err = listenMetrics(ctx, g.metrics); err != nil {
+	if g.metrics.address != "" {
+		if measures, err = listenMetrics(ctx, g.metrics.address); err != nil {
 			return err
 		}
 		defer measures.close()
@@ -172,6 +173,12 @@ func (g *gateway) serve(ctx context.Context, a *cli.App) (err error) {
 	if g.cfg.Blocked != nil {
 		buckets.Admit = httpapi.Admission(g.cfg.Blocked)
 	}
+	var beside []func(context.Context) error
+	var gatherers prometheus.Gatherers
+	if session.Wallet != nil {
+		keeper := newKeeper(a, session, &buckets, !g.noExtend)
+		beside, gatherers = append(beside, keeper.Run), append(gatherers, keeper.Metrics())
+	}
 	g.cfg.Buckets = bucket.NewOpener(session, buckets)
 	if g.cfg.Keys, err = keyclient.New(keyclient.Config{Host: session.Host, Ledger: session.Ledger}); err != nil {
 		return err
@@ -183,7 +190,6 @@ func (g *gateway) serve(ctx context.Context, a *cli.App) (err error) {
 	if err := g.announceURL(ctx, a, session, listener.Addr()); err != nil {
 		return err
 	}
-	var beside []func(context.Context) error
 	if list != nil {
 		beside = append(beside, func(ctx context.Context) error {
 			list.Run(ctx, log)
@@ -192,7 +198,7 @@ func (g *gateway) serve(ctx context.Context, a *cli.App) (err error) {
 	}
 	if measures != nil {
 		a.PrintNotice("metrics on %s", measures.url())
-		beside = append(beside, func(ctx context.Context) error { return measures.run(ctx, api.Metrics()) })
+		beside = append(beside, func(ctx context.Context) error { return measures.run(ctx, append(gatherers, api.Metrics())) })
 	}
 	pages, err := newPages(session, api, buckets)
 	if err != nil {

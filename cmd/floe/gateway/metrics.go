@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"time"
@@ -10,9 +11,35 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+	"github.com/spf13/cobra"
+
+	"github.com/floe-storage/floe/cmd/floe/cli"
 )
 
 const metricsHeaderLimit = 10 * time.Second // for reading the headers of a request
+
+// metricsFlags say where a gateway serves metrics.
+type metricsFlags struct {
+	address string // "": nowhere
+	open    bool   // everybody may read them
+}
+
+func (m *metricsFlags) addFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&m.address, "metrics-address", "", "where it serves metrics for Prometheus, such as 127.0.0.1:27182 (default: nowhere)")
+	f.BoolVar(&m.open, "metrics-open-to-everybody", false, "serve the metrics to others than this machine")
+}
+
+// check refuses to serve the metrics to everybody by accident.
+func (m *metricsFlags) check() error {
+	if m.address == "" || m.open || isLoopback(m.address) {
+		return nil
+	}
+	return cli.WrongUsage(
+		fmt.Errorf("metrics on %s would tell everybody what this gateway does", m.address),
+		"serve them on 127.0.0.1, or say that it is meant with --metrics-open-to-everybody",
+	)
+}
 
 // metricsServer serves the metrics of a gateway and its process.
 type metricsServer struct {

@@ -22,6 +22,7 @@ func newPages(s *client.Session, api *httpapi.API, buckets bucket.Config) (*cons
 	if s.Wallet != nil {
 		cfg.Account = s.Wallet.Address()
 		cfg.Buckets = func(ctx context.Context) ([]*bucket.Bucket, error) { return bucket.List(ctx, s, buckets) }
+		cfg.EndedBuckets = func(ctx context.Context) ([]*bucket.EndedError, error) { return bucket.ListEnded(ctx, s, buckets) }
 	}
 	return console.New(cfg)
 }

@@ -17,6 +17,9 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/config"
 	"github.com/floe-storage/floe/cmd/floe/connect"
+	"github.com/floe-storage/floe/committee/ledger"
+	"github.com/floe-storage/floe/internal/bucketlife"
+	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/node/httpapi"
 	"github.com/floe-storage/floe/node/httpapi/spill"
@@ -36,6 +39,9 @@ type s3Gateway struct {
 	state       string // directory
 	spill       int64
 	epochs      uint32
+	renew       bool // new buckets are renewed from the account
+	noExtend    bool
+	metrics     metricsFlags
 	domains     []string
 	refused     []string // access keys
 	certificate string   // file
@@ -53,6 +59,10 @@ exit status 0. The gateway keeps nothing but unfinished uploads: another one, on
 any machine, serves the same objects. Clients need an access key, which floe s3 keys
 prints.
 
+The gateway extends the buckets that it writes to before they end, unless it is given
+--epochs or --no-extend. It warns of every other end. With --renew, the network keeps
+new buckets paid from the account, also while no gateway runs.
+
 Examples:
   floe s3                          # then: eval "$(floe s3 env)"
   floe s3 --account alice -a 0.0.0.0:443 --tls-cert cert.pem --tls-key key.pem` +
@@ -66,7 +76,10 @@ Examples:
 	f.StringVarP(&g.bind, "bind-address", "a", defaultS3Bind, "where it listens; port 0 takes any")
 	f.StringVar(&g.state, "state-dir", "", "directory of unfinished uploads (default: floe/s3 in the user's configuration)")
 	f.Int64Var(&g.spill, "spill-size", 64<<30, "bytes that objects may take there until they are stored")
-	f.Uint32Var(&g.epochs, "epochs", 0, "pay new buckets for so many epochs (default: half a year)")
+	f.Uint32Var(&g.epochs, "epochs", 0, "pay new buckets for so many epochs, and extend none (default: half a year)")
+	f.BoolVar(&g.renew, "renew", false, "let the network keep new buckets paid from the account; see floe bucket renew")
+	f.BoolVar(&g.noExtend, "no-extend", false, noExtendUsage)
+	g.metrics.addFlags(cmd)
 	f.StringSliceVar(&g.domains, "domain", nil, "name of this gateway, such as s3.example.org: clients may then ask for BUCKET.s3.example.org")
 	f.StringSliceVar(&g.refused, "refuse-key", nil, "access key that was lost, and is refused from now on (may be given again)")
 	f.StringVar(&g.certificate, "tls-cert", "", "file with the certificate for HTTPS; read again when it changes")
@@ -90,7 +103,7 @@ func (g *s3Gateway) checkFlags() error {
 			return cli.WrongUsage(fmt.Errorf("--refuse-key: %w", err), "floe s3 keys prints what an access key looks like")
 		}
 	}
-	return nil
+	return g.metrics.check()
 }
 
 // serve runs the gateway until ctx ends.
@@ -121,12 +134,22 @@ func (g *s3Gateway) serve(ctx context.Context, a *cli.App) (err error) {
 		return err
 	}
 	defer listener.Close() //nolint:errcheck // the server has closed it
+	var measures *metricsServer
+	if g.metrics.address != "" {
+		if measures, err = listenMetrics(ctx, g.metrics.address); err != nil {
+			return err
+		}
+		defer measures.close()
+	}
 	session, err := g.network.Dial(ctx, a, true)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, (&gateway{}).leaveNetwork(ctx, session)) }()
-	objects, err := g.newGateway(a, session)
+	if err := g.checkRules(ctx, session); err != nil {
+		return err
+	}
+	objects, keeper, err := g.newGateway(a, session)
 	if err != nil {
 		return err
 	}
@@ -136,7 +159,24 @@ func (g *s3Gateway) serve(ctx context.Context, a *cli.App) (err error) {
 	if certificates != nil {
 		listener = tls.NewListener(listener, certificates)
 	}
-	return runServer(ctx, listener, httpapi.NewServer(objects), []func(context.Context) error{objects.Run})
+	beside := []func(context.Context) error{objects.Run, keeper.Run}
+	if measures != nil {
+		a.PrintNotice("metrics on %s", measures.url())
+		beside = append(beside, func(ctx context.Context) error { return measures.run(ctx, keeper.Metrics()) })
+	}
+	return runServer(ctx, listener, httpapi.NewServer(objects), beside)
+}
+
+// checkRules refuses --renew on a network that cannot do it.
+func (g *s3Gateway) checkRules(ctx context.Context, session *client.Session) error {
+	if !g.renew {
+		return nil
+	}
+	state, err := session.Network(ctx)
+	if err == nil && state.System.Version() < ledger.AutoRenewalVersion {
+		return cli.WithHint(bucket.ErrNoRenewal, "without --renew, the gateway itself extends the buckets that it writes to")
+	}
+	return err
 }
 
 // openState opens and locks the directory of unfinished uploads.
@@ -158,29 +198,31 @@ func (g *s3Gateway) openState(a *cli.App) (unlock func() error, err error) {
 	return unlock, nil
 }
 
-// newGateway returns the handler of all requests.
-func (g *s3Gateway) newGateway(a *cli.App, session *client.Session) (*s3.Gateway, error) {
+// newGateway returns the handler of all requests, and the keeper of its buckets.
+func (g *s3Gateway) newGateway(a *cli.App, session *client.Session) (*s3.Gateway, *bucketlife.Keeper, error) {
 	space, err := spill.Open(filepath.Join(g.state, "spill"), g.spill)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	keys, err := s3.NewKeyring(session.Wallet, g.refused...)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	buckets, err := connect.BucketConfig(a, &g.network, "")
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	log := slog.New(slog.NewTextHandler(a.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	if a.Verbose {
 		log = a.NewLogger()
 	}
 	buckets.Logger = log
-	return s3.New(s3.Config{
+	keeper := newKeeper(a, session, &buckets, g.epochs == 0 && !g.noExtend)
+	objects, err := s3.New(s3.Config{
 		Session: session, Keys: keys, Spill: space, Uploads: filepath.Join(g.state, "uploads"), Buckets: buckets, Epochs: g.epochs,
-		Domains: g.domains, Logger: log,
+		Renew: g.renew, Domains: g.domains, Logger: log,
 	})
+	return objects, keeper, err
 }
 
 // announceS3 prints the URL of the gateway.

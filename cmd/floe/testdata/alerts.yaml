@@ -86,3 +86,29 @@ tests:
             exp_annotations:
               summary: "old consensus messages take 200MiB at a"
               action: "The node cannot remove them: its log says why. See who owns the files in consensus/wal."
+
+  - name: a bucket ends in a month, another in a day
+    interval: 1m
+    input_series:
+      - {series: 'floe_buckets_ending{instance="month"}', values: '1x90'}
+      - {series: 'floe_buckets_first_end_time_seconds{instance="month"}', values: '2592000x90'}
+      - {series: 'floe_buckets_ending{instance="day"}', values: '0x60 1x30'}
+      - {series: 'floe_buckets_first_end_time_seconds{instance="day"}', values: '86400x90'}
+      - {series: 'floe_buckets_checked_time_seconds{instance="day"}', values: '0+60x90'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: FloeBucketEndsThisWeek}
+      - {eval_time: 80m, alertname: FloeBucketsNotChecked}
+      - eval_time: 80m
+        alertname: FloeBucketEnding
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: month}
+            exp_annotations:
+              summary: "1 buckets of month will end with all their files"
+              action: "floe bucket list shows which, and what stops a renewal; floe bucket renew keeps one."
+      - eval_time: 80m
+        alertname: FloeBucketEndsThisWeek
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: day}
+            exp_annotations:
+              summary: "a bucket of day ends within a week, with all its files"
+              action: "floe bucket list shows which; floe bucket renew or floe bucket extend keeps it."

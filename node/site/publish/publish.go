@@ -138,13 +138,16 @@ type Result struct {
 	Same    int    // files that the site had already
 	Bytes   int64  // of new content
 	Cost    uint64 // FROST
+	New     bool   // the bucket was made for this
 }
 
 // Options configures a site that is published for the first time.
 type Options struct {
 	// Epochs is for how many epochs to pay, counting the current one.
 	Epochs uint32
-	Config bucket.Config
+	// Monthly is as in [bucket.CreateOptions].
+	Monthly uint64
+	Config  bucket.Config
 	// Progress is called with the bytes that are stored, of all new ones. It may be nil.
 	Progress func(done, all int64)
 }
@@ -156,12 +159,12 @@ var ErrPrivate = errors.New("the bucket is private")
 func (f *Folder) Publish(ctx context.Context, s *client.Session, name string, opt Options) (*Result, error) {
 	b, err := bucket.Open(ctx, s, name, opt.Config)
 	if errors.Is(err, bucket.ErrNoBucket) {
-		create := bucket.CreateOptions{Public: true, Epochs: opt.Epochs}
+		create := bucket.CreateOptions{Public: true, Epochs: opt.Epochs, Monthly: opt.Monthly}
 		made, r, err := bucket.CreateWith(ctx, s, name, create, opt.Config, f.files, opt.Progress)
 		if err != nil {
 			return nil, err
 		}
-		return &Result{Bucket: made, Changed: r.Files, Bytes: r.Bytes, Cost: r.Cost}, nil
+		return &Result{Bucket: made, Changed: r.Files, Bytes: r.Bytes, Cost: r.Cost, New: true}, nil
 	}
 	if err != nil {
 		return nil, err
