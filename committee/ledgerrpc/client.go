@@ -38,6 +38,8 @@ type ClientConfig struct {
 	// MaxAge is how old a peer's newest header may be before the client asks other peers for a newer one. If
 	// none has a newer one, the chain has stopped, and the client reads the old state. Zero means two minutes.
 	MaxAge time.Duration
+	// Trust lets the client outlive Root. Nil: it starts from Root, and stops when its newest header has expired.
+	Trust *TrustOptions
 }
 
 // Client is a Ledger that asks other peers and verifies their answers. It stays with one peer as long as that
@@ -78,7 +80,7 @@ func NewClient(cfg ClientConfig, peers ...p2p.PeerID) (*Client, error) {
 		return nil, ErrNoRoot
 	case !cfg.Root.IsZero():
 		var err error
-		c.light, err = light.New(cfg.Root, nil, light.Config{TrustPeriod: cfg.TrustPeriod, Faulty: c.dropFaultySource})
+		c.light, err = light.New(cfg.Root, nil, c.lightConfig(cfg))
 		if err != nil {
 			return nil, err
 		}
@@ -297,10 +299,11 @@ func (c *Client) unavailableError(faults []error) error {
 var errNobody = errors.New("ledgerrpc: no peers are known")
 
 // failsWithAnyPeer reports whether asking another peer cannot help: the root is too old, a clock is wrong, the
-// validators signed two chains, or the state no longer has what was asked for.
+// validators signed two chains, or the state no longer has what was asked for. A header before the root is not
+// among these: any peer can send one.
 func failsWithAnyPeer(err error) bool {
 	_, fork := errors.AsType[*light.ForkError](err)
-	return fork || errors.Is(err, light.ErrExpired) || errors.Is(err, light.ErrClock) || errors.Is(err, light.ErrBeforeRoot) || errors.Is(err, ErrHorizon)
+	return fork || errors.Is(err, light.ErrExpired) || errors.Is(err, light.ErrClock) || errors.Is(err, ErrHorizon)
 }
 
 // judgePeer moves a peer that failed to the end of the list. If an honest peer could not have sent its answer,

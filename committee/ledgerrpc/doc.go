@@ -9,8 +9,8 @@
 // # How it works
 //
 // The protocol ledger/1 carries one call per stream: read the state, broadcast a transaction, wait for its
-// block, get a light block, follow the events, or get the genesis part by part. To read the state, a client
-// sends as many requests for keys and ranges as it needs, and the server answers all of them from the state of
+// block, get a light block, follow the events, get the genesis part by part, or report a fork. To read the state,
+// a client sends as many requests for keys and ranges as it needs, and the server answers all of them from the state of
 // one height. A remote state is a [ledger.Reader] like a local one, so the typed readers of package ledger work
 // with both.
 //
@@ -26,6 +26,8 @@
 //	                                           ← fault, or light block
 //	Genesis, first byte                        →
 //	                                           ← fault, or its size and some of its bytes
+//	Evidence, common height, light block       →
+//	                                           ← fault, or nothing: the node has taken it
 //	Follow, first height                       →
 //	                                           ← a block's events, in one frame or several
 //	                                           ← … without end

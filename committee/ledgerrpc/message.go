@@ -21,10 +21,12 @@ const (
 	maxSpans   = maxValues + 1<<20 // bytes of all spans in an answer, including the values
 	maxAnswer  = maxSpans + 2*light.MaxBlockSize + 1<<16
 	maxProof   = 16 << 10 // bytes of a receipt's proof
-	maxRequest = ledger.MaxTxSize + 1<<10
-	maxText    = 512
-	maxKind    = 64   // bytes of an event's name
-	maxBody    = 4096 // bytes of an event, and of a transaction's results
+	maxRequest = max(ledger.MaxTxSize, maxEvidence) + 1<<10
+	// maxEvidence is the most bytes of a light block that is evidence. No block of the ledger takes more.
+	maxEvidence = 128 << 10
+	maxText     = 512
+	maxKind     = 64   // bytes of an event's name
+	maxBody     = 4096 // bytes of an event, and of a transaction's results
 	// maxGenesisPart is how many bytes of a genesis one answer carries.
 	maxGenesisPart = 256 << 10
 	maxPart        = 1 << 20  // bytes of events in one frame; larger blocks take several
@@ -42,6 +44,7 @@ const (
 	callFollow
 	callBlock
 	callGenesis
+	callEvidence
 	calls
 )
 
@@ -49,7 +52,7 @@ const (
 //
 // The meaning of minHeight depends on the call. For get and range, it is the height to wait for; for follow,
 // the first height; for block, the height of the block, or 0 for the newest; for genesis, the position of the
-// first byte.
+// first byte; for evidence, the common height.
 type ledgerRequest struct {
 	call       int
 	minHeight  uint64   // see above
@@ -59,6 +62,7 @@ type ledgerRequest struct {
 	limit      uint16   // range
 	tx         []byte   // broadcast
 	hash       [32]byte // await
+	block      []byte   // evidence: a light block
 }
 
 // MaxSize implements [wire.Message].
@@ -87,6 +91,9 @@ func (q *ledgerRequest) EncodeTo(e *bcs.Encoder) {
 		e.Fixed(q.hash[:])
 	case callFollow, callBlock, callGenesis:
 		e.U64(q.minHeight)
+	case callEvidence:
+		e.U64(q.minHeight)
+		e.Bytes(q.block)
 	}
 }
 
@@ -110,6 +117,8 @@ func (q *ledgerRequest) DecodeFrom(d *bcs.Decoder) {
 		d.Fixed(q.hash[:])
 	case callFollow, callBlock, callGenesis:
 		q.minHeight = d.U64()
+	case callEvidence:
+		q.minHeight, q.block = d.U64(), bytes.Clone(d.Bytes(maxEvidence))
 	}
 }
 

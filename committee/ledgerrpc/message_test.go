@@ -26,6 +26,7 @@ var golden = []struct {
 	{"await", &ledgerRequest{call: callAwait, hash: [32]byte{1, 31: 2}}, "03 01" + strings.Repeat("00", 30) + "02"},
 	{"follow", &ledgerRequest{call: callFollow, minHeight: 5}, "04 0500000000000000"},
 	{"block wanted", &ledgerRequest{call: callBlock, minHeight: 6}, "05 0600000000000000"},
+	{"evidence", &ledgerRequest{call: callEvidence, minHeight: 9, block: []byte{1, 2}}, "07 0900000000000000 02 0102"},
 	{"genesis wanted", &ledgerRequest{call: callGenesis, minHeight: 9}, "06 0900000000000000"},
 
 	{"fault", &ledgerAnswer{fault: wire.Error{Code: wire.CodeBusy, Text: "wait", RetryAfter: busyPause}}, "03 64000000 04 77616974"},

@@ -142,6 +142,8 @@ func (s *Server) answerCall(ctx context.Context, q *ledgerRequest) (a *ledgerAns
 		all := s.backend.Genesis()
 		from := min(q.minHeight, uint64(len(all)))
 		a.height, a.block = uint64(len(all)), all[from:min(from+maxGenesisPart, uint64(len(all)))]
+	case callEvidence:
+		err = s.takeEvidence(ctx, light.Evidence{Common: q.minHeight, Block: q.block})
 	default:
 		a.result, err = s.backend.Broadcast(ctx, q.tx)
 	}

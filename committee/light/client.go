@@ -1,6 +1,7 @@
 package light
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,6 @@ import (
 
 const (
 	maxTrusted      = 64               // remembered headers, not counting the root's
-	witnesses       = 2                // other sources that are asked to confirm a verified header
 	sourceTimeout   = 10 * time.Second // for one answer
 	witnessPatience = 3 * time.Second
 	witnessRest     = time.Minute // how long a slow witness is not asked again
@@ -35,20 +35,41 @@ type Config struct {
 	// Faulty, if not nil, is called with each source that the client drops, before the call that found the
 	// fault returns. It must not call the client.
 	Faulty func(*SourceError)
+	// Forked, if not nil, is called with each fork that the client sees, like Faulty.
+	Forked func(*ForkError)
+
+	// Checkpoint is a light block that the caller has verified before, such as [Client.Checkpoint] returns. It is
+	// believed. The client starts from it if it is higher than the root. Empty: none.
+	Checkpoint []byte
+	// Genesis, if not nil, returns the root of height 0. The client starts from that if no source has the root's
+	// header: peers remove old headers, but keep the first.
+	Genesis func(context.Context) (Root, error)
+	// Resumed, if not nil, allows the weaker rule for a client whose newest header has expired; the package comment
+	// describes it. Resumed gets that header when the rule is first used. It must not call the client.
+	Resumed func(expired Header)
+	// Witnesses are further sources, such as all former members. They are asked only before the client relies on
+	// Genesis or on the weaker rule.
+	Witnesses []Source
+	// Stranger, if not nil, reports whether anybody could have become this source. A stranger's word does not
+	// stop the weaker rule. Nil: the caller has chosen all sources.
+	Stranger func(Source) bool
 }
 
 // Client verifies headers.
 type Client struct {
-	root   Root
-	period time.Duration
-	faulty func(*SourceError)
+	root Root
+	cfg  Config
 
-	turn chan struct{} // holds one token: the goroutine that has it verifies
+	turn chan struct{} // holds one token: the goroutine that has it verifies, and owns the next two fields
+	// rivals are headers of the root's height that the root does not name.
+	rivals     []*cmttypes.LightBlock
+	hasResumed bool
 
 	// mu guards the fields below. The slices are replaced, never changed.
 	mu      sync.Mutex
 	sources []Source
-	trusted []*cmttypes.LightBlock // by height; the root's first
+	trusted []*cmttypes.LightBlock // by height
+	anchor  *cmttypes.LightBlock   // where the client began, or the highest header that it verified before it expired
 	resting map[Source]time.Time   // slow sources, and until when they are not asked to confirm headers
 }
 
@@ -60,9 +81,10 @@ func New(root Root, sources []Source, cfg Config) (*Client, error) {
 	if cfg.TrustPeriod < 0 {
 		return nil, fmt.Errorf("light: trust period %v is negative", cfg.TrustPeriod)
 	}
-	c := &Client{root: root, period: cfg.TrustPeriod, faulty: cfg.Faulty, turn: make(chan struct{}, 1), resting: map[Source]time.Time{}}
-	if c.period == 0 {
-		c.period = DefaultTrustPeriod
+	cfg.TrustPeriod = cmp.Or(cfg.TrustPeriod, DefaultTrustPeriod)
+	c := &Client{root: root, cfg: cfg, turn: make(chan struct{}, 1), resting: map[Source]time.Time{}}
+	if err := c.loadCheckpoint(); err != nil {
+		return nil, err
 	}
 	c.Use(sources...)
 	return c, nil
@@ -127,18 +149,21 @@ func (c *Client) Block(ctx context.Context, height uint64) (*cmttypes.LightBlock
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		if isFatal(err) {
+		if isFatal(err) || height != 0 && errors.Is(err, ErrBeforeRoot) {
 			return nil, err
 		}
 		faults = append(faults, err)
 	}
+	if i := slices.IndexFunc(faults, func(err error) bool { return errors.Is(err, ErrExpired) }); i >= 0 {
+		return nil, faults[i]
+	}
 	return nil, fmt.Errorf("%w: height %d: %w", ErrUnavailable, height, errors.Join(faults...))
 }
 
-// isFatal reports whether asking another source cannot help.
+// isFatal reports whether asking another source cannot help. Only signatures can prove that.
 func isFatal(err error) bool {
 	_, fork := errors.AsType[*ForkError](err)
-	return fork || errors.Is(err, ErrExpired) || errors.Is(err, ErrBeforeRoot) || errors.Is(err, ErrClock)
+	return fork || errors.Is(err, ErrClock)
 }
 
 // verifyFrom verifies a header that one source serves.
@@ -176,7 +201,7 @@ func (c *Client) acceptBlock(ctx context.Context, s Source, b *cmttypes.LightBlo
 	}
 	if same := c.trustedAt(uint64(b.Height)); same != nil {
 		if string(same.Hash()) != string(b.Hash()) {
-			return nil, c.settleConflict(ctx, same, s, b)
+			return nil, c.settleConflict(ctx, []*cmttypes.LightBlock{same}, s, b)
 		}
 		return same, nil
 	}
@@ -184,53 +209,52 @@ func (c *Client) acceptBlock(ctx context.Context, s Source, b *cmttypes.LightBlo
 	if err != nil {
 		return nil, c.blameSource(s, err)
 	}
-	if err := c.crossCheck(ctx, s, b); err != nil {
+	if err := c.crossCheck(ctx, s, trace); err != nil {
 		return nil, err
 	}
 	c.remember(trace)
 	return b, nil
 }
 
-// traceTo verifies b, starting from the nearest trusted header at or below it. The caller holds the turn.
+// traceTo verifies b. It returns the headers that are trusted as a result, with b last. The caller holds the turn.
 func (c *Client) traceTo(ctx context.Context, s Source, b *cmttypes.LightBlock) ([]*cmttypes.LightBlock, error) {
-	ground, err := c.nearestTrusted(ctx, s, uint64(b.Height))
-	if err != nil {
-		return nil, err
+	switch first := max(c.root.Height, 1); {
+	case uint64(b.Height) < first:
+		return nil, fmt.Errorf("%w: %d before %d", ErrBeforeRoot, b.Height, first)
+	case uint64(b.Height) == first:
+		return []*cmttypes.LightBlock{b}, c.root.checkRoot(b)
 	}
-	if ground.Height == b.Height {
-		if string(ground.Hash()) != string(b.Hash()) {
-			return nil, errors.New("not the header that the trust root names")
+	if c.currentAnchor() == nil {
+		if err := c.fetchStart(ctx, s); err != nil {
+			return nil, err
 		}
-		return nil, nil
 	}
-	return verifySkipping(ctx, c.fetchFrom(s), ground, b, c.period, time.Now())
+	anchor, ground := c.currentAnchor(), c.trustedBelow(uint64(b.Height))
+	switch {
+	case ground != nil && c.isFresh(ground):
+		return c.skipTo(ctx, s, ground, b)
+	case c.isFresh(anchor):
+		return c.traceBelow(ctx, s, anchor, b)
+	case c.cfg.Resumed == nil:
+		return nil, expiredError(anchor)
+	}
+	return c.resume(ctx, s, anchor, b)
+}
+
+// skipTo verifies b from a trusted header below it, with the headers in between that s serves.
+func (c *Client) skipTo(ctx context.Context, s Source, ground, b *cmttypes.LightBlock) ([]*cmttypes.LightBlock, error) {
+	return verifySkipping(ctx, c.fetchFrom(s), ground, b, c.cfg.TrustPeriod, time.Now())
+}
+
+// isFresh reports whether a trusted header can still vouch for others.
+func (c *Client) isFresh(b *cmttypes.LightBlock) bool {
+	return !isExpired(b, c.cfg.TrustPeriod, time.Now())
 }
 
 func (c *Client) fetchFrom(s Source) func(ctx context.Context, height uint64) (*cmttypes.LightBlock, error) {
 	return func(ctx context.Context, height uint64) (*cmttypes.LightBlock, error) {
 		return c.fetchBlock(ctx, s, height)
 	}
-}
-
-// nearestTrusted returns the nearest trusted header at or below a height. On the first call that is the root's
-// header, which it fetches from s.
-func (c *Client) nearestTrusted(ctx context.Context, s Source, height uint64) (*cmttypes.LightBlock, error) {
-	first := max(c.root.Height, 1)
-	if height < first {
-		return nil, fmt.Errorf("%w: %d before %d", ErrBeforeRoot, height, first)
-	}
-	if b := c.trustedBelow(height); b != nil {
-		return b, nil
-	}
-	b, err := c.fetchBlock(ctx, s, first)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.root.checkRoot(b); err != nil {
-		return nil, err
-	}
-	c.remember([]*cmttypes.LightBlock{b})
-	return b, nil
 }
 
 // unavailableError marks the error of a source that could not answer. The source is not dropped for it.
@@ -258,7 +282,9 @@ func (c *Client) fetchBlock(ctx context.Context, s Source, height uint64) (*cmtt
 
 // blameSource drops the source if err is its fault. Otherwise it only adds the source's name to the error.
 func (c *Client) blameSource(s Source, err error) error {
-	if _, ok := errors.AsType[unavailableError](err); ok || isFatal(err) || errors.Is(err, ErrFar) {
+	_, unavailable := errors.AsType[unavailableError](err)
+	outOfReach := errors.Is(err, ErrFar) || errors.Is(err, ErrExpired) || errors.Is(err, ErrBeforeRoot)
+	if unavailable || outOfReach || isFatal(err) {
 		return fmt.Errorf("source %v: %w", s, err)
 	}
 	return c.dropSource(s, err)
@@ -268,66 +294,10 @@ func (c *Client) blameSource(s Source, err error) error {
 func (c *Client) dropSource(s Source, err error) error {
 	fault := &SourceError{Source: s, Err: err}
 	c.Drop(s)
-	if c.faulty != nil {
-		c.faulty(fault)
+	if c.cfg.Faulty != nil {
+		c.cfg.Faulty(fault)
 	}
 	return fault
-}
-
-// settleConflict handles a source that serves another header for a height that is already verified. If the
-// other header can be verified too, the chain has forked. Otherwise, the source is dropped. The caller holds
-// the turn.
-func (c *Client) settleConflict(ctx context.Context, mine *cmttypes.LightBlock, s Source, other *cmttypes.LightBlock) error {
-	conflict := fmt.Errorf("%w: a header of height %d that conflicts with what the validators have signed", ErrBlock, mine.Height)
-	ground := c.trustedBelow(uint64(other.Height) - 1)
-	if ground == nil {
-		return c.dropSource(s, conflict)
-	}
-	_, err := verifySkipping(ctx, c.fetchFrom(s), ground, other, c.period, time.Now())
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case err != nil:
-		return c.dropSource(s, fmt.Errorf("%w: %w", conflict, err))
-	}
-	return &ForkError{Height: uint64(mine.Height), Hashes: [2][32]byte{[32]byte(mine.Hash()), [32]byte(other.Hash())}}
-}
-
-// crossCheck asks other sources for the header that was just verified. A source that does not have it is asked
-// last from then on. The caller holds the turn.
-func (c *Client) crossCheck(ctx context.Context, from Source, b *cmttypes.LightBlock) error {
-	type reply struct {
-		source Source
-		block  *cmttypes.LightBlock
-		err    error
-	}
-	asking, cancel := context.WithTimeout(ctx, witnessPatience)
-	defer cancel()
-	var replies []reply
-	for _, s := range c.currentSources() {
-		if s != from && len(replies) < witnesses && !c.isResting(s) {
-			replies = append(replies, reply{source: s})
-		}
-	}
-	var work sync.WaitGroup
-	for i := range replies {
-		r := &replies[i]
-		work.Go(func() { r.block, r.err = c.fetchBlock(asking, r.source, uint64(b.Height)) })
-	}
-	work.Wait()
-	for _, r := range replies {
-		switch {
-		case r.err != nil:
-			_ = c.blameSource(r.source, r.err) // drops a source that sent an invalid block
-			c.demoteSource(r.source, asking.Err() != nil)
-		case string(r.block.Hash()) != string(b.Hash()):
-			err := c.settleConflict(ctx, b, r.source, r.block)
-			if _, fork := errors.AsType[*ForkError](err); fork {
-				return err
-			}
-		}
-	}
-	return ctx.Err()
 }
 
 // currentSources returns the sources in the order in which they are asked.
@@ -377,7 +347,7 @@ func (c *Client) trustedBelow(height uint64) *cmttypes.LightBlock {
 	return nil
 }
 
-// remember adds verified headers. When there are too many, it forgets the lowest ones, except the root's.
+// remember adds verified headers. When there are too many, it forgets the lowest ones, except the first.
 func (c *Client) remember(blocks []*cmttypes.LightBlock) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -386,6 +356,9 @@ func (c *Client) remember(blocks []*cmttypes.LightBlock) {
 		i, found := slices.BinarySearchFunc(all, b.Height, func(x *cmttypes.LightBlock, h int64) int { return int(min(max(x.Height-h, -1), 1)) })
 		if !found {
 			all = slices.Insert(all, i, b)
+		}
+		if c.anchor == nil || b.Height > c.anchor.Height && c.isFresh(b) {
+			c.anchor = b
 		}
 	}
 	if extra := len(all) - 1 - maxTrusted; extra > 0 {

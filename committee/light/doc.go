@@ -15,7 +15,10 @@
 // its validators. If they have not, the client first tries a header in between. Then it asks two other sources
 // for the header of the same height. A source that has another header and cannot prove it is dropped. If it can
 // prove it, a third of the validators has signed both headers, and the client believes nothing of that height
-// ([ForkError]).
+// ([ForkError]). The error has both sides' headers as [Evidence].
+//
+// A client can start from a checkpoint: the newest header that an earlier client verified. Its validators vouch
+// for lower headers, too.
 //
 // The header of height h+1 has the hash of the state after height h, and the hash of the results of the
 // transactions of height h. [VerifyRange] checks a part of the state against that hash, and [VerifyReceipt]
@@ -24,6 +27,19 @@
 // CometBFT's own light client is not used. It needs two sources where a user has one address, sleeps half a
 // minute under a lock when a peer is a block behind, and does not say which source lied. It also links a whole
 // node into every program. The signatures are checked by CometBFT's package types.
+//
+// # The weaker rule
+//
+// After the trust period, the validators of a header may have taken their stake out, and could sign anything for
+// free. With [Config.Resumed], a client whose newest header has expired still accepts a header if
+//
+//   - validators with more than two thirds of the expired header's power have signed it, and
+//   - no source contradicts it. The client asks all of them. A source contradicts if it has another header of that
+//     height, or if it lacks the height and its newest header is fresh and does not vouch for the new one.
+//
+// So a forgery needs two thirds of the old keys, and the silence of all honest sources. That is an assumption of
+// this package, not of [LC]. The rule is not applied in a chain: an expired header that it accepts does not take
+// the old one's place. If the rule does not hold, the error is [ErrExpired].
 //
 // # Spans
 //
@@ -79,7 +95,7 @@
 // Each header must follow from the one before. If its height is the next one, it has the hash of the header
 // before, and the validators that the header before announces. Otherwise, validators with more than a third of
 // the power of the header before have signed it too. From the root's header on, the header before must not be
-// older than the trust period, and no header may be more than ten seconds ahead of the clock.
+// older than the trust period, and no header may be more than ten minutes ahead of the clock.
 //
 // A trace has one shortest form, which clients write. It begins with the root's header, and the next is always
 // the last one that the header can vouch for. Votes for no block are marked absent. So is, from the last
@@ -91,7 +107,7 @@
 // Bytes from a source never cause a panic, and never cost more than a fixed multiple of their size. A span has
 // only one valid form: a changed byte that still verifies would be a collision of SHA-256. A header is trusted
 // for the trust period only, because owners of old keys have nothing to lose any more and could rewrite the
-// past.
+// past. No header's time or height ends a verification before its signatures hold.
 //
 // # Concurrency
 //

@@ -36,6 +36,17 @@ func (e *SourceError) Unwrap() error { return e.Err }
 type ForkError struct {
 	Height uint64
 	Hashes [2][32]byte
+
+	evidence *[]Evidence // behind a pointer, so that errors can be compared
+}
+
+// Evidence returns the headers of both sides of the fork. A node finds out which of them are not on its chain, and
+// has their signers punished.
+func (e *ForkError) Evidence() []Evidence {
+	if e.evidence == nil {
+		return nil
+	}
+	return *e.evidence
 }
 
 func (e *ForkError) Error() string {

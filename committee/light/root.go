@@ -16,9 +16,8 @@ import (
 // ErrRoot says that a text is not a valid trust root, or that the root does not fit the chain.
 var ErrRoot = errors.New("light: malformed trust root")
 
-// Root is the one thing that a user has to trust; everything else is checked against it. A root of height 0
-// never expires: anyone who gets the keys of two thirds of the first validators can misuse it at any time. Use
-// it while a network is young, or if you own those keys.
+// Root is the one thing that a user has to trust; everything else is checked against it. It expires like any
+// header, a trust period after its time. A root of height 0 has the time of the first block.
 type Root struct {
 	ChainID string   // 1 to 50 printable ASCII characters without spaces
 	Height  uint64   // of the header; 0: genesis

@@ -31,12 +31,15 @@ func (c *Client) Trace(ctx context.Context, height uint64) ([]byte, error) {
 		return nil, err
 	}
 	first, err := c.Block(ctx, max(c.root.Height, 1))
+	if errors.Is(err, ErrUnavailable) { // peers remove old headers
+		return nil, fmt.Errorf("%w: no source has its header any more", ErrExpired)
+	}
 	if err != nil {
 		return nil, err
 	}
 	blocks := []*cmttypes.LightBlock{first}
 	if target.Height > first.Height {
-		trace, err := verifySkipping(ctx, c.Block, first, target, c.period, time.Now())
+		trace, err := verifySkipping(ctx, c.Block, first, target, c.cfg.TrustPeriod, time.Now())
 		if err != nil {
 			return nil, err
 		}
@@ -97,7 +100,7 @@ func VerifyTrace(trace []byte, root Root, at time.Time, period time.Duration) (H
 		}
 		if trusted {
 			if err := verifyNext(blocks[i-1], b, period, at); err != nil {
-				if isFatal(err) {
+				if errors.Is(err, ErrExpired) || errors.Is(err, ErrClock) {
 					return Header{}, err
 				}
 				return Header{}, fmt.Errorf("%w: header of height %d: %w", ErrProof, b.Height, err)
@@ -119,13 +122,10 @@ func VerifyTrace(trace []byte, root Root, at time.Time, period time.Duration) (H
 // checkAge refuses a trust root's header that is too old or ahead of the clock, even if the trace has no header
 // after it.
 func checkAge(b *cmttypes.LightBlock, period time.Duration, at time.Time) error {
-	switch {
-	case !b.Time.Before(at.Add(maxClockDrift)):
-		return fmt.Errorf("%w: it says %v", ErrClock, b.Time)
-	case !b.Time.Add(period).After(at):
+	if isExpired(b, period, at) {
 		return fmt.Errorf("%w: the trust root's header, of height %d, is of %v", ErrExpired, b.Height, b.Time)
 	}
-	return nil
+	return checkClock(b, at)
 }
 
 func encodeTime(e *bcs.Encoder, t time.Time) {
