@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/committee/light"
 	"github.com/floe-storage/floe/p2p"
 )
@@ -32,7 +31,7 @@ var (
 // joinLoop waits until the node is far behind, and then takes the state from a snapshot, until ctx ends. It also
 // restarts consensus when that is needed, for example after a full disk.
 func (n *Node) joinLoop(ctx context.Context) {
-	wait := minJoinWait
+	wait, hasWarned := minJoinWait, false
 	for {
 		c := n.chain.Load()
 		select {
@@ -61,6 +60,10 @@ func (n *Node) joinLoop(ctx context.Context) {
 			return
 		}
 		n.log.DebugContext(ctx, "no snapshot taken", "height", n.Height(), "err", err)
+		if errors.Is(err, light.ErrExpired) && !hasWarned {
+			hasWarned = true
+			n.log.WarnContext(ctx, "the node was away too long to verify a snapshot: stop it, and give it a new card with floe network join CARD --dir DIR", "err", err)
+		}
 		timer := time.NewTimer(wait/2 + rand.N(wait)) // jitter: half to one and a half
 		select {
 		case <-ctx.Done():
@@ -162,29 +165,6 @@ func rankOffers(offers map[snapshotOffer][]snapshotSource) []snapshotOffer {
 			slices.Compare(a.id[:], b.id[:]),
 		)
 	})
-}
-
-// lightClient returns a client that verifies headers, starting from what the node trusts.
-func (n *Node) lightClient(c *chain, sources []snapshotSource) (*light.Client, error) {
-	root := n.cfg.Trust
-	if root.IsZero() {
-		validators, err := n.cfg.Machine.InitChain(ledger.NewOverlay(stateReader{}), n.cfg.Genesis)
-		if err != nil {
-			return nil, fmt.Errorf("make the genesis state: %w", err)
-		}
-		if root, err = light.GenesisRoot(n.cfg.ChainID, validators); err != nil {
-			return nil, err
-		}
-	}
-	ask := make([]light.Source, len(sources))
-	for i, s := range sources {
-		ask[i] = s
-	}
-	return light.New(root, ask, light.Config{Faulty: func(e *light.SourceError) {
-		if s, ok := e.Source.(snapshotSource); ok {
-			c.sw.banLiar(s.id, e.Err)
-		}
-	}})
 }
 
 // replaceChain stops the old chain and puts a new one in its place, on the restored state if there is one. If we
