@@ -10,6 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	ma "github.com/multiformats/go-multiaddr"
+	manet "github.com/multiformats/go-multiaddr/net"
 )
 
 const (
@@ -45,7 +46,8 @@ type Config struct {
 	Client bool
 	// NAT says that others may be unable to dial this host. The host then asks them whether they can
 	// (AutoNAT). Until one of them can, peers reach it through relays, and it makes them punch holes
-	// (DCUtR). Relays are the peers that Protect names, and those in Bootstrap.
+	// (DCUtR). Relays are the peers that Protect names, and those in Bootstrap. Unless the host listens on
+	// loopback only, it also asks its router to forward its ports (UPnP, NAT-PMP).
 	NAT bool
 	// Relay makes the host a relay for unreachable peers of its network, as long as others can dial it.
 	// It also makes the host tell peers that ask whether it can dial them. Nil: it does neither.
@@ -140,6 +142,13 @@ func (c *Config) validate() (parsedAddrs, error) {
 		return out, fmt.Errorf("p2p: config: %w", err)
 	}
 	return out, nil
+}
+
+// mapsPorts reports whether the host asks a router to forward its ports. A host that no router can reach does not
+// even look for one. The config must be valid.
+func (c *Config) mapsPorts() bool {
+	facesRouter := slices.ContainsFunc(c.Listen, func(a string) bool { return !manet.IsIPLoopback(ma.StringCast(a)) })
+	return c.NAT && c.ListenUDP == nil && facesRouter
 }
 
 func validName(s string) bool {

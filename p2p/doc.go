@@ -22,7 +22,8 @@
 // A [Host] listens on QUIC v1 and on TCP (TLS before Noise, yamux). [Host.Open] uses an existing
 // connection or dials the known addresses. Only if none of them answers, it asks the address book. The
 // address book is never asked who stores what. A hostile one can only delay a first dial, because a
-// connection proves the key of the peer at its other end, even through a relay.
+// connection proves the key of the peer at its other end, even through a relay. The book also has the
+// addresses at which hosts have seen protected peers, so it finds a member that announces an old one.
 //
 // # Peers that nobody can dial
 //

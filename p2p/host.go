@@ -56,6 +56,7 @@ type Host struct {
 	mu     sync.Mutex // mu guards the fields below.
 	closed bool
 	hints  map[PeerID][]ma.Multiaddr // the last addresses from AddAddrs for each peer
+	seen   map[PeerID]ma.Multiaddr   // where members were last seen
 }
 
 // New starts a host. ctx limits only the start. If a port is taken, the error is a *ListenError.
@@ -73,6 +74,7 @@ func New(ctx context.Context, cfg Config) (*Host, error) {
 		return nil, fmt.Errorf("p2p: start: %w", err)
 	}
 	h := &Host{cfg: cfg, traffic: &trafficMeter{prefix: "/floe/" + cfg.Network + "/"}, dials: newDialFailures(), offenders: newOffenderList(), hints: map[PeerID][]ma.Multiaddr{}}
+	h.seen = map[PeerID]ma.Multiaddr{}
 	if cfg.NAT {
 		h.relays = newRelayReservations(h, addrs.bootstrap)
 	}
@@ -100,6 +102,7 @@ func (h *Host) start(life context.Context, addrs parsedAddrs) error {
 		return fmt.Errorf("p2p: start: unexpected network %T", h.host.Network())
 	}
 	h.swarm = sw
+	sw.Notify(&network.NotifyBundle{ConnectedF: func(_ network.Network, c network.Conn) { h.noteMemberAddr(c) }})
 	// Listen on them one by one, because a call with a list succeeds if any address works.
 	for i, a := range addrs.listen {
 		if err := sw.AddListenAddr(a); err != nil {
@@ -222,12 +225,12 @@ func (h *Host) AddAddrs(p PeerID, addrs []string) {
 		h.mu.Unlock()
 		return
 	}
-	old := h.hints[p]
+	old, seen := h.hints[p], h.seen[p]
 	h.hints[p] = fresh
 	h.mu.Unlock()
 	book := h.host.Peerstore()
 	for _, a := range old {
-		if !slices.ContainsFunc(fresh, a.Equal) {
+		if !slices.ContainsFunc(fresh, a.Equal) && !a.Equal(seen) {
 			book.SetAddr(p.libp2p(), a, 0)
 		}
 	}

@@ -122,6 +122,9 @@ func (l *resourceLimits) close() error {
 func (h *Host) Protect(p PeerID) {
 	h.limits.conns.Protect(p.libp2p(), memberTag)
 	h.offenders.endRefusal(p)
+	for _, c := range h.swarm.ConnsToPeer(p.libp2p()) {
+		h.noteMemberAddr(c)
+	}
 	h.limits.mu.Lock()
 	if h.limits.protected[p] == nil {
 		h.limits.protected[p] = map[string]ma.Multiaddr{}
@@ -222,9 +225,10 @@ func (h *Host) libp2pOptions(addrs parsedAddrs) ([]libp2p.Option, error) {
 // them.
 func (h *Host) reachOptions() []libp2p.Option {
 	opts := []libp2p.Option{libp2p.EnableRelay()} // everybody can dial through relays
-	if h.cfg.NAT {
+	if h.cfg.mapsPorts() {
 		opts = append(opts, libp2p.NATPortMap())
-	} else {
+	}
+	if !h.cfg.NAT {
 		opts = append(opts, libp2p.DisableIdentifyAddressDiscovery(), libp2p.ForceReachabilityPublic())
 	}
 	if h.cfg.NAT || h.cfg.Relay != nil {
