@@ -12,6 +12,9 @@ const (
 	// lagBlocks is how many blocks have to agree. One is not enough: the first block after a standstill of the whole
 	// network has the time of the votes from before.
 	lagBlocks = 3
+	// lagSpacing is how far apart these blocks have to arrive. Blocks that come at once may be old ones that the node
+	// has missed, such as the last ones of a ledger that stands still.
+	lagSpacing = time.Second
 )
 
 // Lag remembers how old the last blocks were when they arrived.
@@ -22,10 +25,15 @@ type Lag struct {
 	last  time.Time
 }
 
-// Came notes that a new block has just arrived. Do not call it for a block that is only read again.
+// Came notes that a new block has just arrived. Blocks within a second count as one.
+// Do not call it for a block that is only read again.
 func (l *Lag) Came(block, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.count > 0 && now.Sub(l.last) < lagSpacing {
+		l.ages[(l.count-1)%lagBlocks] = now.Sub(block)
+		return
+	}
 	l.ages[l.count%lagBlocks] = now.Sub(block)
 	l.count++
 	l.last = now

@@ -31,3 +31,18 @@ func TestLag(t *testing.T) {
 		}
 	}
 }
+
+// A node that fetches the last blocks of a halted ledger gets old blocks, but its clock is right.
+func TestMissedBlocksSayNothingOfTheClock(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(1_000_000, 0)
+	var l admin.Lag
+	for i := range 10 {
+		l.Came(now.Add(-time.Hour+time.Duration(i)*10*time.Second), now.Add(time.Duration(i)*time.Millisecond))
+	}
+	c := admin.Chain{Height: 10, BlockTime: now.Add(-time.Hour)}
+	c.Lag, c.Arrived = l.Least()
+	if got := c.Clock(now); got != "" {
+		t.Errorf("got %q", got)
+	}
+}
