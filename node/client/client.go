@@ -35,6 +35,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -152,8 +153,8 @@ type Client struct {
 
 	// mu guards the fields below.
 	mu       sync.Mutex
-	exchange *exchange.Client // nil until the network's shapes are known
-	told     committee.Epoch  // the host has the addresses of this epoch's members
+	exchange *exchange.Client     // nil until the network's shapes are known
+	told     *committee.Committee // the host has the addresses of these members
 }
 
 // New returns a client. The caller must close it.
@@ -268,13 +269,16 @@ func isHandingOver(sys ledger.System) bool {
 	return sys.Epoch > 1 && (sys.Phase == ledger.PhaseHandover || sys.Deadline != 0)
 }
 
-// addAddrsOnce gives the host the addresses of an epoch's members, once per epoch.
+// addAddrsOnce gives the host the addresses of members, unless it has just these.
 func (c *Client) addAddrsOnce(members *committee.Committee) {
 	c.mu.Lock()
-	known := c.told == members.Epoch()
-	c.told = members.Epoch()
+	told := c.told
+	c.told = members
 	c.mu.Unlock()
-	if known {
+	sameAddrs := func(a, b committee.Member) bool {
+		return a.NetworkKey == b.NetworkKey && slices.Equal(a.Addrs, b.Addrs)
+	}
+	if told == members || told != nil && told.Epoch() == members.Epoch() && slices.EqualFunc(told.Members(), members.Members(), sameAddrs) {
 		return
 	}
 	c.addAddrs(members)

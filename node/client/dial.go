@@ -12,6 +12,7 @@ import (
 
 	"github.com/floe-storage/floe/committee/ledgerrpc"
 	"github.com/floe-storage/floe/committee/light"
+	"github.com/floe-storage/floe/internal/checkpoint"
 	"github.com/floe-storage/floe/p2p"
 )
 
@@ -39,6 +40,24 @@ type DialConfig struct {
 	// FinishUploads lets [Session.Close] wait until the slower nodes, too, have received what was
 	// stored. Otherwise Close cancels these uploads, and the nodes repair what they lack.
 	FinishUploads bool
+	// StateDir is where the session saves the newest header that it has verified, and the members'
+	// addresses. A later session with the same Root starts from them, so neither Root nor Bootstrap
+	// grows old while the network is used. It is created if missing. "": nothing is saved.
+	StateDir string
+	// NodeDir is the directory of a node of this machine. The session believes that node's ledger,
+	// and asks it first. "": none.
+	NodeDir string
+	// OnlyBootstrap joins by Bootstrap alone, not by saved addresses.
+	OnlyBootstrap bool
+	// Genesis is the hash of the genesis, as on a card. Its validators stand in for a Root so old
+	// that no peer has its header. Zero: such a root is of no use.
+	Genesis [32]byte
+	// Strict makes the session fail with [light.ErrExpired] if nothing was verified for a trust
+	// period. Otherwise it goes on by the weaker rule of package light, if that holds.
+	Strict bool
+	// Notice gets a sentence for the user when the session goes on by the weaker rule, or sees a
+	// fork. Nil: Logger gets it.
+	Notice func(text string)
 	// Client configures the client: its caches, memory and journal. Dial sets Host, Ledger, Wallet
 	// and Logger itself.
 	Client Config
@@ -52,7 +71,8 @@ type Session struct {
 	Wallet *ledgerrpc.Wallet // nil without an account
 
 	finishUploads bool
-	members       *memberWatch // nil until the session has joined
+	keeper        *checkpoint.Keeper // nil if Dial did not make the session
+	members       *memberWatch       // nil until the session has joined
 }
 
 // memberWatch is a goroutine that learns about new members.
@@ -84,11 +104,15 @@ func Dial(ctx context.Context, cfg DialConfig) (*Session, error) {
 		return nil, err
 	}
 	s := &Session{Host: host, finishUploads: cfg.FinishUploads}
-	s.Ledger, err = ledgerrpc.NewClient(ledgerrpc.ClientConfig{Host: host, Root: cfg.Root, TrustPeers: cfg.TrustPeers})
-	if err == nil {
-		err = s.joinNetwork(ctx, cfg)
-	}
+	s.keeper, err = checkpoint.Open(host, checkpoint.Config{
+		Root: cfg.Root, Genesis: cfg.Genesis, Bootstrap: cfg.Bootstrap, OnlyBootstrap: cfg.OnlyBootstrap,
+		StateDir: cfg.StateDir, NodeDir: cfg.NodeDir, Strict: cfg.Strict, Notice: cfg.Notice, Logger: cfg.Logger,
+	})
 	if err != nil {
+		return nil, errors.Join(err, host.Close())
+	}
+	s.Ledger = s.keeper.Ledger()
+	if err := s.joinNetwork(ctx, cfg); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
@@ -126,8 +150,7 @@ func askNetworks(ctx context.Context, addr string) ([]string, error) {
 func (s *Session) joinNetwork(ctx context.Context, cfg DialConfig) error {
 	limited, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	met, err := s.Host.ConnectAny(limited, cfg.Bootstrap)
-	s.Ledger.Use(met...)
+	err := s.keeper.Meet(limited)
 	var other *p2p.WrongNetworkError
 	switch {
 	case errors.As(err, &other):
@@ -152,6 +175,7 @@ func (s *Session) joinNetwork(ctx context.Context, cfg DialConfig) error {
 	if _, err := s.Network(ctx); err != nil { // which also finds more peers to ask
 		return err
 	}
+	s.saveCheckpoint()
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	s.members = &memberWatch{stop: stop}
 	s.members.running.Go(func() { s.watchMembers(life) }) // ends with Close
@@ -168,7 +192,16 @@ func (s *Session) watchMembers(ctx context.Context) {
 			return
 		case <-tick.C:
 			_, _ = s.Network(ctx) // the next time may work
+			s.saveCheckpoint()
+			s.keeper.ReportForks(ctx)
 		}
+	}
+}
+
+// saveCheckpoint saves the newest verified header and the members' addresses.
+func (s *Session) saveCheckpoint() {
+	if net := s.directory.lastNetwork(); net != nil {
+		s.keeper.Save(checkpoint.MemberAddrs(s.Host, net.Committee))
 	}
 }
 
@@ -179,11 +212,17 @@ func (s *Session) Close() error {
 		s.members.stop()
 		s.members.running.Wait()
 	}
+	if s.keeper != nil {
+		s.keeper.ReportForks(context.Background()) //nolint:forbidigo // Close has no context; each call has a timeout
+	}
 	if s.Client == nil { // the joining failed
 		return s.Host.Close()
 	}
 	if s.finishUploads {
 		s.tails.waitAtMost(finishTimeout)
+	}
+	if s.keeper != nil {
+		s.saveCheckpoint()
 	}
 	return errors.Join(s.Client.Close(), s.Host.Close())
 }

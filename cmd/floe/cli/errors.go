@@ -215,7 +215,7 @@ func ClassifyError(err error) (code int, hint string) {
 	case errors.Is(err, keyfile.ErrMalformed):
 		code, hint = ExitError, "floe account list shows the accounts that there are; a file with a key is one line that only you can read"
 	case errors.Is(err, light.ErrExpired):
-		code, hint = ExitError, "get a new card of the network, which floe network card prints, or a new root for --trust"
+		code, hint = ExitError, "get a new card from somebody whose node runs (floe network card prints it there), and then: floe network join CARD"
 	case errors.Is(err, light.ErrClock):
 		code, hint = ExitError, "set this machine's clock, for instance with timedatectl set-ntp true, and try again"
 	case errors.Is(err, light.ErrProof):

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/floe-storage/floe/cmd/floe/cli"
+	"github.com/floe-storage/floe/internal/checkpoint"
 )
 
 // The environment variables that say which network and account to use, and where a devnet is.
@@ -34,13 +35,4 @@ func Dir(a *cli.App) (string, error) {
 }
 
 // StateDir returns the directory for data that later commands need.
-func StateDir(a *cli.App) (string, error) {
-	if dir := a.Getenv("XDG_STATE_HOME"); dir != "" {
-		return filepath.Join(dir, "floe"), nil
-	}
-	home, err := os.UserHomeDir()
-	if own := a.Getenv("HOME"); own != "" {
-		home, err = own, nil
-	}
-	return filepath.Join(home, ".local", "state", "floe"), err
-}
+func StateDir(a *cli.App) (string, error) { return checkpoint.StateDir(a.Getenv) }

@@ -18,6 +18,7 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/nodedir"
 	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/committee/light"
+	"github.com/floe-storage/floe/node/card"
 	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/node/devnet"
 	"github.com/floe-storage/floe/p2p"
@@ -30,6 +31,7 @@ const DialTimeout = 20 * time.Second
 type Flags struct {
 	Bootstrap []string
 	Name      string // a card or a chain ID
+	NodeDir   string // the directory of the node that the command is about; "": none
 	trust     string
 	Root      light.Root // the trust root, once the network is joined; zero: trust the peers
 	Account   string
@@ -45,7 +47,7 @@ func (n *Flags) AddFlags(cmd *cobra.Command, pays bool) {
 	f := cmd.Flags()
 	f.StringSliceVar(&n.Bootstrap, "bootstrap", nil, "multiaddr of a peer to join the network by (default $FLOE_BOOTSTRAP, then the network's peers)")
 	f.StringVar(&n.Name, "network", "", "card of the network, a file that it is in, or its chain ID if you have joined it (default $FLOE_NETWORK, then your last devnet, then the network that you joined last)")
-	f.StringVar(&n.trust, "trust", "", "trust root to check the ledger against, or \"peers\" to believe the peers (default $FLOE_TRUST, then the network's)")
+	f.StringVar(&n.trust, "trust", "", "trust root to check the ledger against, \"strict\" to refuse to go on after two weeks without use, or \"peers\" to believe the peers (default $FLOE_TRUST, then the network's)")
 	f.DurationVar(&n.Timeout, "timeout", cmp.Or(n.Timeout, 10*time.Minute), "give up after this long")
 	if pays {
 		f.StringVar(&n.Account, "account", "", "name of the account that pays, or file with its key (default $FLOE_ACCOUNT, then your last devnet's)")
@@ -88,7 +90,24 @@ func (n *Flags) Dial(ctx context.Context, a *cli.App, pays bool) (*client.Sessio
 	if len(where.Peers) == 0 {
 		return nil, cli.WrongUsage(errors.New("no network to talk to"), "start one with floe devnet, join one with floe network join CARD, or name a peer with --bootstrap")
 	}
-	cfg := client.DialConfig{Bootstrap: where.Peers, Network: where.Chain, Logger: a.NewLogger(), Client: n.Client}
+	return n.dialAt(ctx, a, where, pays)
+}
+
+// DialCard joins the network of a card, for reading. The caller must close the session.
+func (n *Flags) DialCard(ctx context.Context, a *cli.App, c card.Card) (*client.Session, error) {
+	where := locationOf(c)
+	where.nodeDir = n.NodeDir
+	if len(n.Bootstrap) > 0 {
+		where.Peers, where.onlyPeers = n.Bootstrap, true
+	}
+	return n.dialAt(ctx, a, where, false)
+}
+
+func (n *Flags) dialAt(ctx context.Context, a *cli.App, where Location, pays bool) (_ *client.Session, err error) {
+	cfg := client.DialConfig{
+		Bootstrap: where.Peers, OnlyBootstrap: where.onlyPeers, Network: where.Chain, StateDir: stateDir(a), NodeDir: where.nodeDir,
+		Notice: noticeTo(a), Logger: a.NewLogger(), Client: n.Client,
+	}
 	if err := n.chooseTrustRoot(&cfg, a, where); err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/config"
 	"github.com/floe-storage/floe/committee/ledgerrpc"
 	"github.com/floe-storage/floe/committee/light"
+	"github.com/floe-storage/floe/internal/checkpoint"
 	"github.com/floe-storage/floe/node/card"
 	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/p2p"
@@ -56,11 +57,13 @@ func Join(ctx context.Context, a *cli.App, c card.Card, dir, file string) error 
 // PeerClient asks the peers of a card. It checks their answers and does not trust them.
 type PeerClient struct {
 	*ledgerrpc.Client
-	Host *p2p.Host
+	Host   *p2p.Host
+	keeper *checkpoint.Keeper
 }
 
-// OpenPeers connects to the peers of a card. The caller must close the host.
-func OpenPeers(ctx context.Context, a *cli.App, c card.Card) (p *PeerClient, err error) {
+// OpenPeers connects to the peers of a card. For a node that is about to start, nodeDir is its directory and self its
+// ID: its own ledger is trusted, and the peers that it knows are asked too. The caller must close the host.
+func OpenPeers(ctx context.Context, a *cli.App, c card.Card, nodeDir string, self p2p.PeerID) (p *PeerClient, err error) {
 	host, err := p2p.New(ctx, p2p.Config{Network: c.ChainID, Client: true, Logger: a.NewLogger()})
 	if err != nil {
 		return nil, err
@@ -70,14 +73,18 @@ func OpenPeers(ctx context.Context, a *cli.App, c card.Card) (p *PeerClient, err
 			err = errors.Join(err, host.Close())
 		}
 	}()
-	p = &PeerClient{Host: host}
-	if p.Client, err = ledgerrpc.NewClient(ledgerrpc.ClientConfig{Host: host, Root: c.Root}); err != nil {
+	cfg := checkpoint.Config{Root: c.Root, Genesis: c.Genesis, Bootstrap: c.Peers, NodeDir: nodeDir, Except: self, Logger: a.NewLogger()}
+	if nodeDir == "" { // a node says itself how it goes on, and keeps its own record
+		cfg.StateDir, cfg.Notice = stateDir(a), noticeTo(a)
+	}
+	keeper, err := checkpoint.Open(host, cfg)
+	if err != nil {
 		return nil, err
 	}
+	p = &PeerClient{Client: keeper.Ledger(), Host: host, keeper: keeper}
 	limited, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	met, err := host.ConnectAny(limited, c.Peers)
-	p.Use(met...)
+	err = keeper.Meet(limited)
 	var other *p2p.WrongNetworkError
 	if err != nil && !errors.As(err, &other) {
 		err = fmt.Errorf("%w: no peer of the card answers: %w", client.ErrUnavailable, err)
@@ -90,7 +97,7 @@ func OpenPeers(ctx context.Context, a *cli.App, c card.Card) (p *PeerClient, err
 
 // askPeers makes the peers of a card prove its trust root. If wanted is true, it also gets the genesis from them.
 func askPeers(ctx context.Context, a *cli.App, c card.Card, wanted bool) (genesis []byte, err error) {
-	p, err := OpenPeers(ctx, a, c)
+	p, err := OpenPeers(ctx, a, c, "", p2p.PeerID{})
 	if err != nil {
 		return nil, err
 	}
@@ -101,9 +108,10 @@ func askPeers(ctx context.Context, a *cli.App, c card.Card, wanted bool) (genesi
 		}
 	}
 	if c.Root.Height > 0 {
-		if _, err := p.Header(ctx, c.Root.Height); err != nil {
+		if _, err := p.Header(ctx, 0); err != nil {
 			return nil, fmt.Errorf("the trust root of the card: %w", err)
 		}
+		p.keeper.Save(nil) // peers remove the root's header after some weeks
 	}
 	return genesis, nil
 }
@@ -119,7 +127,7 @@ func otherGenesis(err error) error {
 func ExplainCardError(err error) error {
 	switch {
 	case errors.Is(err, light.ErrExpired):
-		return cli.WithHint(err, "the card is too old: ask for a new one, which floe network card prints")
+		return cli.WithHint(err, "the card is too old: ask somebody whose node runs for a new one, which floe network card prints there")
 	case errors.Is(err, light.ErrClock):
 		return cli.WithHint(err, "set this machine's clock, for instance with timedatectl set-ntp true, and try again")
 	}

@@ -18,9 +18,40 @@ type Location struct {
 	Chain string // "": the network that the peers are on
 	Peers []string
 	Root  light.Root // zero: unknown
+
+	genesis [32]byte // its hash; zero: unknown
+	nodeDir string   // of a node of this machine that is in the network; "": none
+	// onlyPeers says that Peers are up to date or named by the user, so that saved addresses do not replace them.
+	onlyPeers bool
 }
 
-func locationOf(c card.Card) Location { return Location{c.ChainID, c.Peers, c.Root} }
+func locationOf(c card.Card) Location {
+	return Location{Chain: c.ChainID, Peers: c.Peers, Root: c.Root, genesis: c.Genesis}
+}
+
+func devnetLocation(c *devnet.Card) Location {
+	return Location{Chain: c.ChainID, Peers: c.Bootstrap, Root: c.Root, onlyPeers: true}
+}
+
+// ownNodeLocation returns the location of the network of the node that the command is about, or whose account pays.
+func (n *Flags) ownNodeLocation() (Location, bool) {
+	dir := n.NodeDir
+	if dir == "" && n.Account != "" && !config.IsAccountName(n.Account) {
+		dir = filepath.Dir(n.Account)
+	}
+	if dir == "" {
+		return Location{}, false
+	}
+	if c, err := config.ReadCard(dir); err == nil {
+		where := locationOf(c)
+		where.nodeDir = dir
+		return where, true
+	}
+	if c, err := devnet.ReadCard(filepath.Dir(dir)); err == nil {
+		return devnetLocation(c), true
+	}
+	return Location{}, false
+}
 
 // FindLocation returns the location of the network that the flags, the environment or the defaults select.
 func (n *Flags) FindLocation(a *cli.App) (where Location, err error) {
@@ -52,27 +83,24 @@ func (n *Flags) FindLocation(a *cli.App) (where Location, err error) {
 			where.Chain = ""
 		}
 	}
+	if own, ok := n.ownNodeLocation(); ok && own.Root == where.Root {
+		where.nodeDir = own.nodeDir
+	}
 	if len(n.Bootstrap) > 0 {
-		where.Peers = n.Bootstrap
+		where.Peers, where.onlyPeers = n.Bootstrap, true
 	}
 	return where, nil
 }
 
-// defaultLocation returns the network to use if the user has not named one: the network of the node whose account
-// pays, else the last devnet, else the network that was joined last.
+// defaultLocation returns the network to use if the user has not named one: the network of the node that the
+// command is about or whose account pays, else the last devnet, else the network that was joined last.
 func (n *Flags) defaultLocation(a *cli.App) Location {
-	if n.Account != "" && !config.IsAccountName(n.Account) {
-		dir := filepath.Dir(n.Account)
-		if c, err := config.ReadCard(dir); err == nil {
-			return locationOf(c)
-		}
-		if c, err := devnet.ReadCard(filepath.Dir(dir)); err == nil {
-			return Location{c.ChainID, c.Bootstrap, c.Root}
-		}
+	if where, ok := n.ownNodeLocation(); ok {
+		return where
 	}
 	if dir := config.DevnetDir(a); dir != "" {
 		if c, err := devnet.ReadCard(dir); err == nil {
-			return Location{c.ChainID, c.Bootstrap, c.Root}
+			return devnetLocation(c)
 		}
 	}
 	if c, err := config.JoinedCard(a, ""); err == nil {

@@ -49,7 +49,8 @@ func newDoctorCommand(a *cli.App) *cobra.Command {
 on the disks, stores that were interrupted, which network is meant, which of its
 peers answer by which protocol, whether they prove what they say, the clock, how many
 nodes answer, and the account that would pay. With --dir it looks at the directory of
-a node, too. It changes nothing, and sends nothing that costs.
+a node, too, and at that node's network. It mends nothing, and sends nothing that
+costs.
 
 Each check is one line of standard output: ok, warn or fail, and what was found; a
 line below says what to do about it. With --json it is one object with a list. It
@@ -61,6 +62,7 @@ ends with status 1 if a check failed.` + cli.ExitHelp(),
 				return err
 			}
 			defer cancel()
+			net.NodeDir = dir
 			c := &doctorRun{app: a, net: &net, dir: dir}
 			c.checkOwnFiles()
 			c.checkDiskSpace()

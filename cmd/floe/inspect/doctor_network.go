@@ -35,6 +35,9 @@ func (c *doctorRun) checkNetwork(ctx context.Context) {
 		c.addFinding("network", outcomeFail, "start one with floe devnet, join one with floe network join CARD, or name a peer with --bootstrap", "none is named, joined or running")
 		return
 	}
+	if saved := c.net.SavedPeers(c.app, where); len(saved) > 0 {
+		where.Peers = saved
+	}
 	name := cmp.Or(where.Chain, where.Root.ChainID, "whichever its peers are on")
 	c.addFinding("network", outcomeOK, "", "%s, with %s to begin with", name, cli.FormatCount(len(where.Peers), "peer"))
 	if !c.checkPeersAnswer(ctx, where) {
@@ -86,7 +89,7 @@ func (c *doctorRun) checkPeersAnswer(ctx context.Context, where connect.Location
 		case t[0] == t[1]:
 			c.addFinding("peers", outcomeOK, "", "%s: all of %d answer", protocol, t[1])
 		case t[0] > 0:
-			c.addFinding("peers", outcomeWarn, "a newer card has newer peers: floe network card prints one", "%s: %d of %d answer: %v", protocol, t[0], t[1], last)
+			c.addFinding("peers", outcomeWarn, "floe health tells which nodes are away", "%s: %d of %d answer: %v", protocol, t[0], t[1], last)
 		case any:
 			c.addFinding("peers", outcomeWarn, "a firewall may block it; the other protocol will do, though not as fast", "%s: none of %d answers: %v", protocol, t[1], last)
 		default:
@@ -111,7 +114,7 @@ func (c *doctorRun) addJoinFailure(err error) {
 	case errors.Is(err, light.ErrClock):
 		c.addFinding("clock", outcomeFail, "set it, for instance with timedatectl set-ntp true", "this machine's clock is behind the network's: %v", err)
 	case errors.Is(err, light.ErrExpired):
-		c.addFinding("trust", outcomeFail, "get a new card, which floe network card prints, or a new root for --trust", "the trust root is too old: %v", err)
+		c.addFinding("trust", outcomeFail, "get a new card from somebody whose node runs (floe network card prints it there), and then: floe network join CARD", "the trust root is too old: %v", err)
 	case errors.As(err, &other):
 		c.addFinding("trust", outcomeFail, "name the network that you mean with --network, or one of its peers with --bootstrap", "%v", err)
 	default:
@@ -128,8 +131,12 @@ func (c *doctorRun) checkClock(ctx context.Context, s *client.Session) {
 		return
 	}
 	age := time.Since(h.Time).Round(time.Second)
-	if age < -connect.ClockSlack {
-		c.addFinding("clock", outcomeFail, "set it, for instance with timedatectl set-ntp true", "this machine's clock is %v behind the network's", -age)
+	if age < -connect.ClockSlack { // clients work with it, nodes do not
+		outcome := outcomeWarn
+		if c.dir != "" {
+			outcome = outcomeFail
+		}
+		c.addFinding("clock", outcome, "set it, for instance with timedatectl set-ntp true", "this machine's clock is %v behind the network's", -age)
 		return
 	}
 	net, err := s.Network(ctx)

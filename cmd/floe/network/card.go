@@ -13,12 +13,10 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/networkfile"
 	"github.com/floe-storage/floe/committee/light"
 	"github.com/floe-storage/floe/node/card"
-	"github.com/floe-storage/floe/node/client"
 )
 
 func newCardCommand(a *cli.App) *cobra.Command {
 	var net connect.Flags
-	var dir string
 	var offline bool
 	cmd := &cobra.Command{
 		Use:   "card",
@@ -27,7 +25,8 @@ func newCardCommand(a *cli.App) *cobra.Command {
 some of its nodes as peers. Give it to those who trust you; no shell and no mail
 program changes it. Which network is meant is said by --dir, the directory of a node
 or of a devnet, or by --network; else it is your last devnet, or the network that
-you joined last.` + cli.ExitHelp(cli.ExitNotFound, cli.ExitUnavailable, cli.ExitWrongNetwork),
+you joined last. With the directory of a node, the card comes from that node's own
+ledger, however old the card is that it has joined by.` + cli.ExitHelp(cli.ExitNotFound, cli.ExitUnavailable, cli.ExitWrongNetwork),
 		Args: cli.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel, err := net.PrepareContext(cmd.Context(), a)
@@ -35,7 +34,7 @@ you joined last.` + cli.ExitHelp(cli.ExitNotFound, cli.ExitUnavailable, cli.Exit
 				return err
 			}
 			defer cancel()
-			c, err := connect.DefaultCard(a, &net, dir)
+			c, err := connect.DefaultCard(a, &net, net.NodeDir)
 			if err != nil {
 				return err
 			}
@@ -51,7 +50,7 @@ you joined last.` + cli.ExitHelp(cli.ExitNotFound, cli.ExitUnavailable, cli.Exit
 		},
 	}
 	net.AddFlags(cmd, false)
-	cmd.Flags().StringVar(&dir, "dir", "", "directory of a node or of a devnet")
+	cmd.Flags().StringVar(&net.NodeDir, "dir", "", "directory of a node or of a devnet")
 	cmd.Flags().BoolVar(&offline, "offline", false, "print the card as it was when it was joined, asking nobody")
 	return cmd
 }
@@ -60,11 +59,7 @@ you joined last.` + cli.ExitHelp(cli.ExitNotFound, cli.ExitUnavailable, cli.Exit
 func freshCard(ctx context.Context, n *connect.Flags, a *cli.App, c card.Card) (card.Card, error) {
 	ctx, cancel := context.WithTimeout(ctx, connect.DialTimeout)
 	defer cancel()
-	cfg := client.DialConfig{Bootstrap: c.Peers, Network: c.ChainID, Root: c.Root, Logger: a.NewLogger()}
-	if len(n.Bootstrap) > 0 {
-		cfg.Bootstrap = n.Bootstrap
-	}
-	s, err := client.Dial(ctx, cfg)
+	s, err := n.DialCard(ctx, a, c)
 	if err != nil {
 		return c, connect.ExplainCardError(err)
 	}

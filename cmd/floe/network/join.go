@@ -22,7 +22,8 @@ peers and checks it and the trust root: what does not fit the card is not kept.
 From then on it is the network that your commands talk to, unless a devnet runs.
 With --dir the network is kept in the directory of a node instead, for floe node
 run. --genesis takes the genesis from a file, for a network that does not run yet.
-A newer card of the same network takes the place of the older.` + cli.ExitHelp(cli.ExitNotFound, cli.ExitUnavailable, cli.ExitWrongNetwork, cli.ExitExists),
+A newer card of the same network takes the place of the older. You need one only if
+a command says so: each remembers the newest block and the nodes' addresses.` + cli.ExitHelp(cli.ExitNotFound, cli.ExitUnavailable, cli.ExitWrongNetwork, cli.ExitExists),
 		Args: cli.ExactArgs(1, "the card of a network"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := config.ParseCard(a, args[0])

@@ -45,7 +45,7 @@ func checkBeforeStart(ctx context.Context, a *cli.App, h *nodeHome, keys *node.K
 		case errors.Is(ctx.Err(), context.Canceled):
 			return ctx.Err()
 		case errors.Is(err, light.ErrExpired):
-			a.PrintNotice("the trust root of the card is too old to join by; if this node is far behind, get a new card: floe network join CARD --dir %s", h.dir)
+			a.PrintNotice("the card and the newest block of this node are too old to verify the network by; if this node is far behind, get a new card: floe network join CARD --dir %s", h.dir)
 		case errors.Is(err, client.ErrUnavailable), errors.Is(err, ledgerrpc.ErrUnavailable):
 			a.PrintNotice("no peer of network %s answers yet", h.card.ChainID)
 		case err != nil:
@@ -85,7 +85,7 @@ func toLocalAddrs(listen []string) []string {
 func askPeersAboutNode(ctx context.Context, a *cli.App, h *nodeHome, addrs []string, keys *node.Keys) ([]string, error) {
 	c := h.card
 	c.Peers = addrs
-	peers, err := connect.OpenPeers(ctx, a, c)
+	peers, err := connect.OpenPeers(ctx, a, c, h.dir, keys.Identity.ID())
 	if err != nil {
 		return nil, err
 	}

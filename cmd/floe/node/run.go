@@ -16,6 +16,7 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/nodedir"
 	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/committee/ledgerrpc"
+	"github.com/floe-storage/floe/internal/checkpoint"
 	"github.com/floe-storage/floe/node"
 	"github.com/floe-storage/floe/node/admin"
 	"github.com/floe-storage/floe/node/faucet"
@@ -146,8 +147,9 @@ func serveNode(ctx context.Context, a *cli.App, h *nodeHome, keys *node.Keys, no
 	if err != nil {
 		return errors.Join(err, n.Close())
 	}
-	w := &nodeWatcher{App: a, home: h, node: n, notify: notify, account: config.AddressOf(keys.Account)}
+	w := &nodeWatcher{App: a, home: h, node: n, host: host, notify: notify, account: config.AddressOf(keys.Account)}
 	fault := w.run(ctx)
+	w.saveCheckpoint(context.WithoutCancel(ctx))
 	hidePages()
 	stopped := errors.Join(w.stop(), h.hooks.Close())
 	if stopped != nil && errors.Is(fault, node.ErrRenamed) {
@@ -246,6 +248,9 @@ func openNode(ctx context.Context, a *cli.App, h *nodeHome, keys *node.Keys) (*n
 	if err := h.hooks.serveFaults(cfg, host); err != nil {
 		return nil, nil, errors.Join(err, host.Close())
 	}
+	if saved, err := checkpoint.Load(h.dir, h.card.ChainID); err == nil { // else the ledger's addresses have to do
+		saved.Remind(host)
+	}
 	n, err := node.Open(ctx, cfg, host)
 	if err != nil {
 		err = errors.Join(err, h.hooks.Close())
@@ -258,6 +263,8 @@ type nodeWatcher struct {
 	*cli.App
 	home    *nodeHome
 	node    *node.Node
+	host    *p2p.Host
+	savedAt time.Time // when the checkpoint was last saved
 	notify  *notifier
 	account ledger.Address
 	caught  bool // the node has caught up with the chain at least once
@@ -279,6 +286,9 @@ func (w *nodeWatcher) run(ctx context.Context) error {
 	for {
 		if err := w.node.Err(); err != nil {
 			return err
+		}
+		if time.Since(w.savedAt) > checkpointEvery {
+			w.saveCheckpoint(ctx)
 		}
 		w.reportIfChanged(ctx)
 		select {
