@@ -53,8 +53,8 @@ type Config struct {
 	// DefaultSnapshotEvery suits a storage node.
 	SnapshotEvery uint64
 	// Trust is what a node that is far behind trusts when it checks a peer's snapshot. Zero: the validators of the
-	// genesis, which works while enough of them still sign. After that, it has to be a header that is not older than
-	// light's trust period.
+	// genesis. The node's own last header takes its place if it is newer. After light's trust period, the weaker
+	// rule of that package applies.
 	Trust light.Root
 	// Machine is the state machine. Nil: package ledger.
 	Machine Machine

@@ -14,6 +14,17 @@ import (
 // or it expired. The state proves that it had no effect, so its messages may be sent again.
 var ErrLost = errors.New("ledgerrpc: the transaction is lost")
 
+// ErrStandstill says that peers answer, but the ledger makes no blocks. It matches [ErrUnavailable].
+var ErrStandstill error = standstillError{}
+
+type standstillError struct{}
+
+// Error implements error.
+func (standstillError) Error() string { return "ledgerrpc: the ledger stands still" }
+
+// Is makes [errors.Is] accept ErrUnavailable.
+func (standstillError) Is(target error) bool { return target == ErrUnavailable }
+
 // standstill is how long the chain may make no block before Wait gives up. A working chain makes a block at
 // once if there is a transaction, and every few seconds if there is none.
 const standstill = 30 * time.Second
@@ -55,10 +66,14 @@ func (p *Pending) Object(n uint32) committee.ObjectID { return ledger.ObjectIDOf
 
 // Wait waits until the transaction is in a block. If peers have forgotten it, Wait broadcasts it again. If it
 // is refused, the error is a *[ledger.Error]; [ErrLost] wraps the refusal. If the chain makes no block for half
-// a minute, the error is [ErrUnavailable]. After any error other than a refusal, the transaction may still
-// enter a block.
+// a minute, or for some seconds before ctx's deadline, the error is [ErrStandstill]. After any error other than
+// a refusal, the transaction may still enter a block.
 func (p *Pending) Wait(ctx context.Context) (Sent, error) {
-	receipt, err := p.awaitReceipt(ctx)
+	last := lastProgress{height: p.since, at: time.Now()}
+	receipt, err := p.awaitReceipt(ctx, &last)
+	if errors.Is(err, context.DeadlineExceeded) && last.isStill {
+		err = fmt.Errorf("%w: %w", err, last.standstillError())
+	}
 	if ctx.Err() == nil { // otherwise the transaction may still be waiting, and others behind it
 		p.wallet.awaited.remove(p.nonce, p.tx, err != nil)
 	}
@@ -83,9 +98,8 @@ func (p *Pending) Wait(ctx context.Context) (Sent, error) {
 // a peer that is behind. The same is true of a receipt without a block, which says that the mempools dropped
 // the transaction. If the transaction is known to be in a block, awaitReceipt waits longer, because a busy
 // network is slow to send receipts.
-func (p *Pending) awaitReceipt(ctx context.Context) (ledger.Receipt, error) {
+func (p *Pending) awaitReceipt(ctx context.Context, last *lastProgress) (ledger.Receipt, error) {
 	var refusal error
-	var last lastProgress
 	for drops, slow := 0, 0; ; {
 		receipt, err := p.awaitOnce(ctx)
 		dropped := err == nil && receipt.Height == 0 && receipt.Code != uint32(ledger.CodeOK)
@@ -152,21 +166,31 @@ func (p *Pending) broadcastAgain(ctx context.Context) (ledger.TxResult, error) {
 
 // lastProgress is the last time when the chain had a new block.
 type lastProgress struct {
-	height uint64
-	at     time.Time
+	height  uint64
+	at      time.Time
+	isStill bool // the last answer had no new block
+}
+
+func (l *lastProgress) standstillError() error {
+	return fmt.Errorf("%w: no block has come since height %d; the transaction may be in the next", ErrStandstill, l.height)
 }
 
 // checkProgress looks for new blocks. It returns an error if there have been none for too long.
 func (l *lastProgress) checkProgress(ctx context.Context, from Ledger) error {
 	height := l.height
 	err := from.View(ctx, func(_ ledger.Reader, h uint64) error { height = h; return nil })
-	switch {
-	case l.at.IsZero() || err == nil && height > l.height:
-		*l = lastProgress{height, time.Now()}
-	case time.Since(l.at) >= standstill:
-		return errors.Join(fmt.Errorf("%w: no block has come since height %d; the transaction may be in the next", ErrUnavailable, l.height), err)
+	if err == nil && height > l.height {
+		*l = lastProgress{height: height, at: time.Now()}
+		return nil
 	}
-	return nil
+	l.isStill = l.isStill || err == nil
+	switch {
+	case time.Since(l.at) < standstill:
+		return nil
+	case l.isStill:
+		return l.standstillError()
+	}
+	return errors.Join(fmt.Errorf("%w: the transaction may be in a block", ErrUnavailable), err)
 }
 
 func (p *Pending) awaitOnce(ctx context.Context) (ledger.Receipt, error) {

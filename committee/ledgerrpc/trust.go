@@ -8,7 +8,7 @@ import (
 	"github.com/floe-storage/floe/p2p"
 )
 
-// TrustOptions let a client outlive its trust root. The fields are those of [light.Config], and each may be zero.
+// TrustOptions let a client outlive its trust root. [light.Config] explains the fields. Each may be zero.
 type TrustOptions struct {
 	Checkpoint []byte
 	Genesis    [32]byte // the hash of the genesis, as on a card

@@ -458,3 +458,17 @@ func TestMissingNonceObeysFeeLimit(t *testing.T) { //nolint:paralleltest // a bu
 		}
 	})
 }
+
+// A caller that gives up before the wallet does still learns why.
+func TestStandstillExplainsADeadline(t *testing.T) { //nolint:paralleltest // a bubble
+	synctest.Test(t, func(t *testing.T) {
+		chain := rpctest.New(t, rpctest.Genesis(shards))
+		chain.Hold(true)
+		ctx, cancel := context.WithTimeout(t.Context(), standstill/2+time.Second)
+		defer cancel()
+		_, err := NewWallet(chain, rpctest.Account(0)).Send(ctx, one)
+		if !errors.Is(err, ErrStandstill) || !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v", err)
+		}
+	})
+}

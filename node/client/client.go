@@ -313,10 +313,13 @@ func (c *Client) Status(ctx context.Context, id shard.BlobID) (ledger.Status, er
 // markUnavailable adds [ErrUnavailable] to an error that says that nobody answers for the ledger.
 // Callers then need to know only one error for what may work later.
 func markUnavailable(err error) error {
-	if errors.Is(err, ledgerrpc.ErrUnavailable) && !errors.Is(err, ErrUnavailable) {
-		return fmt.Errorf("%w: %w", ErrUnavailable, err)
+	switch {
+	case !errors.Is(err, ledgerrpc.ErrUnavailable) || errors.Is(err, ErrUnavailable):
+		return err
+	case errors.Is(err, ledgerrpc.ErrStandstill):
+		return fmt.Errorf("%.0w%w", ErrUnavailable, err) // without its text: the nodes do answer
 	}
-	return err
+	return fmt.Errorf("%w: %w", ErrUnavailable, err)
 }
 
 // exchangeFor returns the client of the stream protocols. It depends on the parameters of the

@@ -250,6 +250,8 @@ func ClassifyError(err error) (code int, hint string) {
 		code = ExitWrongNetwork
 	case errors.Is(err, client.ErrFull) && !errors.Is(err, client.ErrNotEnoughConfirmations) && !errors.Is(err, client.ErrUnavailable):
 		code, hint = ExitUnavailable, "nothing was registered or paid: store it again when the nodes have room"
+	case errors.Is(err, ledgerrpc.ErrStandstill):
+		code, hint = ExitUnavailable, "a third of the stake is away, or has full disks: floe health tells which nodes; until they are back you can read, but not write"
 	case errors.Is(err, client.ErrNotEnoughConfirmations):
 		code, hint = ExitUnavailable, "store it again when more nodes run: what is paid for already is not paid again"
 	case errors.Is(err, client.ErrUnavailable), errors.Is(err, ledgerrpc.ErrUnavailable),
