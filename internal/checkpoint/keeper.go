@@ -124,8 +124,8 @@ func (k *Keeper) tellResumed(expired light.Header) {
 // Ledger returns the client. It has peers after Meet.
 func (k *Keeper) Ledger() *ledgerrpc.Client { return k.ledger }
 
-// Meet connects to some peers: first to those that answered last time, and then to all that are known. Its error is that
-// of [p2p.Host.ConnectAny].
+// Meet connects to some peers: first to those that answered last time, and then to all that are known. It fails like
+// [p2p.Host.ConnectAny].
 func (k *Keeper) Meet(ctx context.Context) error {
 	remembered := groupByPeer(k.start.Peers)
 	remembered = slices.DeleteFunc(remembered, func(p knownPeer) bool { return p.id == k.cfg.Except })

@@ -108,6 +108,8 @@ var rooms = map[string][]string{
 		"node/releaselog",
 		"p2p", "p2p/wire", "shard/bcs",
 	},
+	"internal/checkpoint": {"durable", "committee", "committee/ledgerrpc", "committee/light", "p2p"},
+
 	"node/card":   {"committee/light", "p2p"},
 	"node/orders": {"committee/ledger", "p2p", "p2p/wire"},
 	"node/faucet": {"shard/bcs", "committee/ledger", "committee/ledgerrpc", "p2p", "p2p/wire"},
@@ -121,7 +123,7 @@ var rooms = map[string][]string{
 	},
 	"node/verdict": {"durable", "shard", "shard/bcs", "committee", "committee/bls", "p2p", "p2p/wire", "p2p/exchange"},
 	"node/client": {
-		"buffers", "durable", "node/card", "node/orders", "shard", "shard/manifest", "shard/quilt", "committee", "committee/bls", "committee/ledger", "committee/ledgerrpc", "committee/light",
+		"buffers", "durable", "internal/checkpoint", "node/card", "node/orders", "shard", "shard/manifest", "shard/quilt", "committee", "committee/bls", "committee/ledger", "committee/ledgerrpc", "committee/light",
 		"p2p", "p2p/tracing", "p2p/wire", "p2p/exchange",
 	},
 	"node/client/plain": {},

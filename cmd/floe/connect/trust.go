@@ -27,7 +27,7 @@ func noticeTo(a *cli.App) func(string) {
 	return func(text string) { a.PrintNotice("%s", text) }
 }
 
-// SavedPeers returns the addresses that a session would dial before those of the location.
+// SavedPeers returns the addresses that a session would dial before the location's peers.
 func (n *Flags) SavedPeers(a *cli.App, where Location) []string {
 	var cfg client.DialConfig
 	if where.onlyPeers || n.chooseTrustRoot(&cfg, a, where) != nil {

@@ -13,7 +13,7 @@ import (
 // checkpointEvery is how often a node looks whether its checkpoint is out of date.
 const checkpointEvery = 15 * time.Second
 
-// saveCheckpoint writes the node's newest header, its own addresses and those of the members into its directory.
+// saveCheckpoint writes the node's newest header, its own and the members' addresses into its directory.
 // Commands on this machine start from there, and so does the node's search for peers after a restart. The node runs
 // without the file, so a failure only means that it tries again.
 func (w *nodeWatcher) saveCheckpoint(ctx context.Context) {
