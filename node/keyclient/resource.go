@@ -16,7 +16,7 @@ import (
 	"github.com/floe-storage/floe/committee/ledger"
 )
 
-// A reader keeps the keys that it has got, and may ask for those of resources that no file has yet. So a resource that many
+// A reader keeps the keys that it has got, and may ask for keys that no file has yet. So a resource that many
 // files share has a name that only their owner can compute, and the name changes when somebody stops being a reader.
 
 const (
@@ -31,7 +31,7 @@ type keySharing int
 
 const (
 	withinSealer keySharing = iota // for a subscription, as withinOwner
-	withinOwner                    // those of an owner and a day, until somebody stops being a reader
+	withinOwner                    // the files of an owner and a day, until somebody stops being a reader
 	withinDay
 )
 

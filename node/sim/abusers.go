@@ -54,6 +54,10 @@ var abuses = map[string]func(a *abuser, ctx context.Context){
 	litterer:  (*abuser).litterAccounts,
 	squatter:  (*abuser).orderUnpaid,
 	intruder:  (*abuser).breakPolicies,
+
+	hoarder:    (*abuser).hoardKeys,
+	swindler:   (*abuser).cheatBuyers,
+	freeloader: (*abuser).understateOrders,
 }
 
 // admitAbusers starts the abusers, who have accounts with money. work waits for them.

@@ -65,6 +65,9 @@ var roles = map[string]adversaryRole{
 	litterer:        {strangers: 1},
 	squatter:        {strangers: 1},
 	intruder:        {strangers: 1},
+	hoarder:         {strangers: 1},
+	swindler:        {strangers: 1},
+	freeloader:      {strangers: 1},
 }
 
 // Kinds of strangers.
@@ -82,6 +85,10 @@ const (
 	squatter  = "squatter"  // orders storage and never pays for it
 	intruder  = "intruder"  // asks for keys that a policy denies it; it also reads what it may
 	prober    = "prober"    // not an adversary: it pays, and measures how long that takes
+
+	hoarder    = "hoarder"    // collects keys before it is revoked
+	swindler   = "swindler"   // sells access, and changes the rule
+	freeloader = "freeloader" // orders one byte, and uploads more
 )
 
 // secondReader is the other account of an intruder.

@@ -14,6 +14,7 @@
 //	scenario.go  what a scenario can ask for, and which scenarios are impossible
 //	event.go     what can happen, and what cannot happen after it
 //	cast.go      the adversaries; strangers.go: the ones that are not nodes; abusers.go: the ones with accounts
+//	cheats.go    strangers that want keys, money or storage for nothing
 //	intruder.go  a stranger that asks for keys; key_holders.go: the nodes that lie to readers
 //	empty.go     the nodes that store nothing, and the verdicts of audits about them
 //	world.go     the nodes, and which of them are reliable; harm.go: how the run damages them

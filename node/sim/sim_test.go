@@ -128,6 +128,9 @@ func TestLongPromisesKept(t *testing.T) { //nolint:paralleltest // as above
 			s.Duration, s.Adversaries = 30*time.Second, []Adversary{{"intruder", 1}}
 			s.Events = []Event{{At: 15 * time.Second, Do: Stop, Pick: One, For: 8 * time.Second}}
 		}),
+		"those who want something for nothing": small(func(s *Scenario) {
+			s.Duration, s.Adversaries = 30*time.Second, []Adversary{{"hoarder", 1}, {"swindler", 1}, {"freeloader", 1}}
+		}),
 		"one who would lie about keys, if anybody asked": small(func(s *Scenario) { s.Adversaries = []Adversary{{"key-liar", 1}} }),
 		"one who is slow": small(func(s *Scenario) {
 			s.Adversaries = []Adversary{{"slow-peer", 1}, {"squatter", 1}} // its orders outlast Settle

@@ -90,6 +90,9 @@ const silent = accused + "  - {at: 7s, do: stop, nodes: [0]}\n"
 // intruded is quiet with somebody who tries to read what a policy denies.
 const intruded = quiet + "adversaries: [{kind: intruder}]\n"
 
+// cheated is quiet with those who want something for nothing.
+const cheated = quiet + "adversaries: [{kind: hoarder}, {kind: swindler}, {kind: freeloader}]\n"
+
 // bugs are those that have to be found.
 var bugs = []plantedBug{
 	{"a node reports the shards that it gained without having moved or sought anything", []edit{
@@ -211,6 +214,21 @@ var bugs = []plantedBug{
 	{"nodes release keys whatever a policy says", []edit{
 		{"node/keyholder/decide.go", "case refusal != \"\":", "case refusal == \"never\":"},
 	}, intruded},
+	{"nodes release the keys of future days", []edit{
+		{"node/keyholder/decide.go", "return dated && begin > uint64(now)", "return dated && begin > 2*uint64(now)"},
+	}, cheated},
+	{"files after a revocation have the same key as before", []edit{
+		{"committee/ledger/tx_policy.go", "if len(m.Remove) > 0 || mayExcludeMembers(p.Rule) {", "if mayExcludeMembers(p.Rule) {"},
+	}, cheated},
+	{"a list is sold whose members may not read", []edit{
+		{"committee/ledger/tx_market.go", "x.version >= soldVersion && refusal != nil {", "x.version == 0 && refusal != nil {"},
+	}, cheated},
+	{"a seller takes the earlier files from its buyers", []edit{
+		{"committee/ledger/sold.go", "s.AllUntil = max(s.AllUntil, until)", "s.AllUntil = min(s.AllUntil, until)"},
+	}, cheated},
+	{"nodes believe the size that an order names", []edit{
+		{"node/custody/orders.go", "ok && ordered != size {", "ok && ordered > size {"},
+	}, cheated},
 	{"nodes do not look whether a release was announced", []edit{
 		{"node/keyholder/decide.go", "if ledger.ReadAuditLevel(state, id) != ledger.LevelStrict {", "if ledger.ReadAuditLevel(state, id) != ledger.LevelOfNetwork {"},
 	}, intruded},
