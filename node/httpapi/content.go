@@ -156,7 +156,6 @@ func newContentResponse(r *http.Request, c servedContent, spans []requestedRange
 // setCommonHeaders sets the headers of every answer about the content.
 func (s *contentResponse) setCommonHeaders(h http.Header) {
 	h.Set("ETag", s.tag)
-	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", cmp.Or(s.cache, forADay))
 	h.Set("Accept-Ranges", "bytes")
 	h.Set("Vary", cmp.Or(s.vary, "Accept, Content-Type")) // the content type mirrors them

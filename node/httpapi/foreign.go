@@ -9,10 +9,6 @@ import (
 	"strings"
 )
 
-// sandboxed is the policy of every answer except the API's own page. A browser that shows stored
-// bytes then runs no script in them, and keeps them apart from the API's origin.
-const sandboxed = "sandbox"
-
 // ParseOrigin returns an origin that a person has written in the form that browsers send.
 func ParseOrigin(s string) (string, error) {
 	u, err := url.Parse(s)

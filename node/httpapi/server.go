@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"github.com/floe-storage/floe/internal/storedbytes"
 )
 
 const (
@@ -52,7 +54,7 @@ func (a *api) separateSites(api http.Handler) http.Handler {
 func (a *api) cors(m *router, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
-		h.Set("Content-Security-Policy", sandboxed)
+		storedbytes.Sandbox(h) // the API's own pages set another policy
 		h.Set("Access-Control-Allow-Origin", "*")
 		h.Set("Access-Control-Expose-Headers", "*")
 		if r.Method != http.MethodOptions {

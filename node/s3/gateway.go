@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/floe-storage/floe/committee/ledger"
+	"github.com/floe-storage/floe/internal/storedbytes"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/node/httpapi/spill"
@@ -121,6 +122,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	q.findBucket()
 	w.Header().Set("X-Amz-Request-Id", q.id)
 	w.Header().Set("Server", "Floe")
+	storedbytes.Sandbox(w.Header())
 	if err := q.serve(); err != nil {
 		q.answerError(err)
 	}

@@ -4,6 +4,8 @@ import (
 	"html/template"
 	"net/http"
 	"strings"
+
+	"github.com/floe-storage/floe/internal/storedbytes"
 )
 
 // FindFile returns the content type of a file, "" if that is not known. It returns false if there is no such file.
@@ -23,8 +25,7 @@ func (r *Rules) Reply(q *http.Request, find FindFile) Answer {
 		}
 	}
 	setDefault("Cache-Control", "no-cache") // browsers keep it, and ask whether it has changed
-	setDefault("X-Content-Type-Options", "nosniff")
-	setDefault("Origin-Agent-Cluster", "?1") // sites of one domain cannot join by document.domain
+	storedbytes.IsolateSite(a.Header)
 	if a.File == "" {
 		return a
 	}
