@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"net/http"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/config"
@@ -30,14 +32,16 @@ func TestRenewalAndEnd(t *testing.T) {
 	// expect runs a command, on a terminal if there is an answer, and looks for a pattern in all that it prints.
 	expect := func(answer, command string, code int, pattern string) {
 		t.Helper()
-		var out bytes.Buffer
+		ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+		defer stop()
+		out := watchedOutput{stop: stop}
 		env := cli.Environment{
 			In: strings.NewReader(answer), Out: &out, Err: &out, IsTerminal: func() bool { return answer != "" },
 			Getenv: func(name string) string {
 				return map[string]string{"XDG_CONFIG_HOME": home, "XDG_CACHE_HOME": home, config.EnvDevnetDir: net.Dir()}[name]
 			},
 		}
-		got := run(t.Context(), env, strings.Fields(strings.ReplaceAll(command, "SITE", site)))
+		got := run(ctx, env, strings.Fields(strings.ReplaceAll(command, "SITE", site)))
 		if got != code || !regexp.MustCompile(pattern).MatchString(out.String()) {
 			t.Errorf("%s: got status %d and %q, want %d and %q", command, got, out.String(), code, pattern)
 		}
@@ -53,6 +57,8 @@ func TestRenewalAndEnd(t *testing.T) {
 	expect("y\n", "site publish SITE --name blog", cli.ExitOK, `\[y/N\] the network renews bucket blog`)
 	expect("", "site publish SITE --name shop --epochs 1", cli.ExitOK, `end on .*\(epoch 2\)`)
 	expect("", "site publish SITE --name shop --renew --json", cli.ExitOK, `"endEpoch":54`)
+	expect("", "bucket create watched --epochs 1", cli.ExitOK, `end on`)
+	expect("", "sync SITE watched: --watch", cli.ExitOK, `^extended bucket watched until .*\(epoch 4\)`)
 	expectAnswer(t, net.URL()+"/?bucket=brief", "floe bucket renew brief")
 	if _, err := net.EndEpoch(t.Context()); err != nil {
 		t.Fatal(err)
@@ -62,6 +68,19 @@ func TestRenewalAndEnd(t *testing.T) {
 	expect("", "ls brief:", cli.ExitNotFound, `bucket brief ended on .*\(epoch 2\)`)
 	expect("", "bucket list", cli.ExitOK, `bucket brief ended on`)
 	expectAnswer(t, net.URL()+"/v1/buckets/brief", "bucket brief ended on")
+}
+
+// watchedOutput is the output of a command. It stops the command when that has extended a bucket.
+type watchedOutput struct {
+	strings.Builder
+	stop func()
+}
+
+func (w *watchedOutput) Write(p []byte) (int, error) {
+	if bytes.HasPrefix(p, []byte("extended bucket")) {
+		w.stop()
+	}
+	return w.Builder.Write(p)
 }
 
 func expectAnswer(t *testing.T, url, want string) {

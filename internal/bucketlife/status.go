@@ -75,7 +75,7 @@ func (s Status) advice() string {
 		return fmt.Sprintf("account %v has too little to renew it: send money there, then run floe bucket renew %s", s.Pool.Owner, s.Name)
 	case s.Obstacle == ledger.NoCapacity:
 		return fmt.Sprintf("the network has no space left to renew it: floe sync %s: DIR saves a copy, floe bucket renew %[1]s tries again", s.Name)
-	case version >= ledger.AutoRenewalVersion:
+	case version >= ledger.AutoRenewalVersion && !s.Funded:
 		return fmt.Sprintf("floe bucket renew %s keeps them from your account", s.Name)
 	case version >= ledger.RenewalVersion:
 		return fmt.Sprintf("floe bucket fund %s AMOUNT keeps them", s.Name)

@@ -23,6 +23,7 @@ func TestWarningNamesTheCommand(t *testing.T) {
 	for want, change := range map[string]func(*Status){
 		"floe bucket renew photos keeps":     func(*Status) {},
 		"floe bucket fund photos":            func(s *Status) { s.System.Protocol.Version = 7 },
+		"floe bucket fund photos AMOUNT":     func(s *Status) { s.Funded = true },
 		"floe bucket extend photos":          func(s *Status) { s.System.Protocol.Version = 2 },
 		"floe bucket limit photos":           func(s *Status) { s.TooDear = true },
 		"floe bucket renew photos --monthly": func(s *Status) { s.EndsSoon, s.Obstacle = false, ledger.NoMonthly },

@@ -75,7 +75,8 @@ func saveMemory(n *connect.Flags) {
 	n.Client.Memory, n.Client.CacheSize = memory, memory/4
 }
 
-// openBucket opens a bucket. If there is none, its error says how to find or create one.
+// openBucket opens a bucket. If there is none, its error says how to find or create one. It warns of the bucket's end,
+// unless the command runs until it is stopped: that one warns by itself.
 func openBucket(ctx context.Context, a *cli.App, n *connect.Flags, s *client.Session, p bucketPath) (*bucket.Bucket, error) {
 	cfg, err := connect.BucketConfig(a, n, p.owner)
 	if err != nil {
@@ -88,7 +89,7 @@ func openBucket(ctx context.Context, a *cli.App, n *connect.Flags, s *client.Ses
 	if errors.Is(err, bucket.ErrNoBucket) {
 		return nil, cli.WithHint(err, "floe bucket list shows your buckets, floe bucket create "+p.bucket+" makes this one")
 	}
-	if err == nil {
+	if err == nil && !n.Endless {
 		warnOfEnd(ctx, a, b)
 	}
 	return b, err

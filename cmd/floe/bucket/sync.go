@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -64,7 +65,7 @@ Examples:
 			if err != nil {
 				return err
 			}
-			net.Endless = w.watch
+			net.Endless = w.watch && !w.dry
 			saveMemory(&net)
 			return net.WithSession(cmd.Context(), a, true, func(ctx context.Context, s *client.Session) error {
 				b, err := openBucket(ctx, a, &net, s, p)
@@ -87,37 +88,41 @@ Examples:
 }
 
 func syncFolder(ctx context.Context, a *cli.App, b *bucket.Bucket, p bucketPath, dir string, up bool, w syncOptions) error {
+	if w.watch && !w.dry {
+		return watchFolder(ctx, a, b, p, dir, up, w)
+	}
+	left, err := copyChanges(ctx, a, b, p, dir, up, w)
+	if err == nil && left > 0 {
+		return cli.ExitWith(cli.ExitError)
+	}
+	return err
+}
+
+// watchFolder copies changes until ctx ends, and keeps the bucket from ending meanwhile.
+func watchFolder(ctx context.Context, a *cli.App, b *bucket.Bucket, p bucketPath, dir string, up bool, w syncOptions) error {
 	keeper := bucketlife.NewKeeper(bucketlife.Config{
 		Session: b.Session(), Extend: up && !w.noExtend, Say: func(text string) { a.PrintNotice("%s", text) },
 	})
 	keeper.Writing(b)
 	for {
-		if w.watch && !w.dry {
-			err := keeper.Check(ctx, b)
-			if errors.Is(err, bucket.ErrEnded) {
-				return withEndedHint(err)
-			}
-			if err != nil && ctx.Err() == nil {
-				a.PrintNotice("%v; trying again", err)
-			}
+		err := keeper.Check(ctx, b)
+		if errors.Is(err, bucket.ErrEnded) {
+			return withEndedHint(err)
 		}
-		left, err := copyChanges(ctx, a, b, p, dir, up, w)
-		if err != nil {
-			return err
-		}
-		if !w.watch || w.dry {
-			if left > 0 {
-				return cli.ExitWith(cli.ExitError)
-			}
+		err = cmp.Or(err, b.Refresh(ctx))
+		if ctx.Err() != nil {
 			return nil
+		}
+		if err != nil {
+			a.PrintNotice("%v; trying again", err)
+		}
+		if _, err := copyChanges(ctx, a, b, p, dir, up, w); err != nil {
+			return err
 		}
 		select {
 		case <-time.After(watchPause):
 		case <-ctx.Done():
 			return nil
-		}
-		if err := b.Refresh(ctx); err != nil && ctx.Err() == nil {
-			a.PrintNotice("%v; trying again", err)
 		}
 	}
 }
