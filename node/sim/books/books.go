@@ -143,7 +143,7 @@ func New(genesis []byte, r ledger.Reader) (*Books, error) {
 		revenues: newTable[committee.Epoch, epochRevenue](), renewals: newTable[committee.ObjectID, renewal](), partings: newTable[committee.ObjectID, uint64](), accused: newTable[accused, accusation](), said: newTable[committee.NodeID, saidRecord](), lost: map[committee.NodeID]committee.Epoch{}, reviews: newTable[review, reviewed](), invalid: newTable[shard.BlobID, bool](), handing: newTable[shard.Index, committee.NodeID](),
 		policies: newTable[committee.ObjectID, policyRecord](), offers: newTable[listName, ledger.Offer](), readers: newTable[readerName, []accessTime](), purchases: newTable[readerName, ledger.Purchase](),
 		levels: newTable[committee.ObjectID, ledger.AuditLevel](), announced: newTable[announcement, ledger.Address](), gifts: newTable[giftName, ledger.Purchase](),
-		sold: newTable[listName, soldFiles](),
+		sold:       newTable[listName, soldFiles](),
 		orders:     newTable[committee.ObjectID, renewalOrder](),
 		committees: map[committee.Epoch][]committeeMember{}, pasts: map[committee.Epoch]past{},
 	}
