@@ -99,7 +99,7 @@ func TestCheckTurns(t *testing.T) {
 	set, _ := types.RandValidatorSet(4, 10)
 	for _, tt := range []struct {
 		name string
-		late [checkedTurns]int32 // by how many turns the proposer in the header is later than that of round 0
+		late [checkedTurns]int32 // by how many turns the proposer in the header comes after the proposer of round 0
 		last int32               // the round of each commit
 		want error
 	}{
@@ -202,7 +202,7 @@ func TestWalkBack(t *testing.T) {
 }
 
 // The worst case with the default settings: the next snapshot is just due, so nearly all blocks since the last one
-// have to be replayed. The roots are those of the oldest and of the newest card.
+// have to be replayed. The oldest card is tried, and the newest.
 func TestLongJoinWithAnyCard(t *testing.T) {
 	longtest.SkipUnlessWanted(t)
 	c := newCluster(t, 1)
