@@ -70,6 +70,9 @@ const (
 	currentRules = 6
 	// leastSettle is how long nodes have, at least, to repair a blob of the running epoch before it counts.
 	leastSettle = 2 * time.Minute
+	// nightOff is how long a member may be switched off, and then fetch the blobs of that time, without that counting as
+	// a loss. It does not hold where epochs are shorter than leastEpoch: such networks are for tests.
+	nightOff, leastEpoch = 16 * time.Hour, time.Hour
 )
 
 // Auditor compares this node's slivers with the other members' slivers.
@@ -111,12 +114,16 @@ func New(cfg Config) (*Auditor, error) {
 }
 
 // Rebuilding tells the auditor that a member asks for the symbols of some slivers of its own, so that it lacked them. A
-// round then does not count these as held, if the member had to have them since the epoch began.
+// round then does not count these as held, unless the blob is so new that the member may never have got it.
 func (a *Auditor) Rebuilding(from p2p.PeerID, id shard.BlobID, axis shard.Axis, shards []shard.Index) {
 	a.mu.Lock()
 	b := a.book
 	a.mu.Unlock()
-	if b.committee == nil || time.Now().Before(b.opens) || !a.cfg.Ledger.IsCertifiedUntil(b.epoch, a.blocks.findBefore(time.Now().Add(-b.settle)), id) {
+	now := time.Now()
+	if b.committee == nil || now.Before(b.opens) {
+		return
+	}
+	if !a.cfg.Ledger.IsCertifiedUntil(b.epochBeforeNight(now), a.blocks.findBefore(now.Add(-b.settle)), id) {
 		return // it may still have to arrive
 	}
 	if m := b.committee.ByNetworkKey(from); m != nil {
@@ -209,7 +216,7 @@ func (a *Auditor) currentBook(ctx context.Context) (*epochBook, error) {
 	if err != nil {
 		return nil, err
 	}
-	next.opens, next.settle = began.Add(length/100*audit.FirstRound), max(length/100*audit.FirstRound, leastSettle)
+	next.setTimes(began, length)
 	rules, err := a.cfg.Rules(ctx)
 	if err != nil {
 		return nil, err
@@ -225,4 +232,23 @@ func (a *Auditor) currentBook(ctx context.Context) (*epochBook, error) {
 		a.book = next
 	}
 	return a.book, nil
+}
+
+// setTimes sets the times that follow from when the epoch began and how long it lasts.
+func (b *epochBook) setTimes(began time.Time, length time.Duration) {
+	b.began, b.length = began, length
+	b.opens, b.settle = began.Add(length/100*audit.FirstRound), max(length/100*audit.FirstRound, leastSettle)
+	if length >= leastEpoch {
+		b.settle = max(b.settle, nightOff)
+	}
+}
+
+// epochBeforeNight returns the latest epoch that has surely begun more than a night ago.
+func (b *epochBook) epochBeforeNight(now time.Time) committee.Epoch {
+	missing := nightOff - now.Sub(b.began)
+	if b.length < leastEpoch || missing <= 0 {
+		return b.epoch
+	}
+	back := committee.Epoch((missing + b.length - 1) / b.length)
+	return b.epoch - min(b.epoch, back)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/floe-storage/floe/audit"
+	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/p2p/wire"
 	"github.com/floe-storage/floe/shard"
 	"github.com/floe-storage/floe/shard/store"
@@ -253,6 +254,30 @@ func TestRebuilt(t *testing.T) {
 	for _, f := range m.Findings {
 		if f.Blob != rebuilt {
 			t.Errorf("got a finding about %v, want %v only", f.Blob, rebuilt)
+		}
+	}
+}
+
+// A member that was off for a night fetches the blobs of that time in the morning. They must not count yet.
+func TestBlobsOfTheNightDoNotCount(t *testing.T) {
+	t.Parallel()
+	const epoch, day = 30, 24 * time.Hour
+	for _, tt := range []struct {
+		length, passed time.Duration
+		settle         time.Duration   // after which a blob of the running epoch counts
+		before         committee.Epoch // rebuilding counts for all blobs from before it
+	}{
+		{14 * day, 2 * day, 14 * day / 10, epoch},
+		{day, 3 * time.Hour, nightOff, epoch - 1},
+		{day, nightOff, nightOff, epoch},
+		{6 * time.Hour, time.Hour, nightOff, epoch - 3},
+		{time.Hour, -day, nightOff, 0},
+		{time.Minute, 10 * time.Second, leastSettle, epoch},
+	} {
+		b, began := newEpochBook(epoch), time.Now()
+		b.setTimes(began, tt.length)
+		if got := b.epochBeforeNight(began.Add(tt.passed)); got != tt.before || b.settle != tt.settle {
+			t.Errorf("%v of %v: got epoch %d and %v, want %d and %v", tt.passed, tt.length, got, b.settle, tt.before, tt.settle)
 		}
 	}
 }

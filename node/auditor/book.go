@@ -25,6 +25,8 @@ type Finding struct {
 type epochBook struct {
 	epoch     committee.Epoch
 	committee *committee.Committee
+	began     time.Time
+	length    time.Duration // of the epoch, at least
 	opens     time.Time     // when the first rounds may begin
 	settle    time.Duration // after which a blob that was certified in this epoch counts
 	former    bool          // members may speak FormerProtocol
