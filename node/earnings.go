@@ -64,12 +64,15 @@ func (n *Node) stakeStatus(r ledger.Reader, duty ledger.Duty) (admin.Stake, erro
 	if s.Earning, err = ledger.ReadReward(r, n.id); err != nil {
 		return s, err
 	}
+	if s.Unable, err = n.Inability(r); err != nil {
+		return s, err
+	}
 	risk := func(shards int, rate uint16, why string) {
 		if shards > 0 && rate > 0 {
 			s.Risks = append(s.Risks, fmt.Sprintf("%.2f%% of the stake for each of %d shards %s", float64(rate)/100, shards, why))
 		}
 	}
-	risk(len(duty.Take), params.ReceiverPenalty, "that it has not taken over when the hand-over ends")
+	risk(len(duty.Take), params.SenderPenalty, "that it has not taken over when the hand-over ends")
 	risk(len(duty.Give), params.SenderPenalty, "that it does not hand over to the next holder")
 	const whole = 10_000 // basis points
 	if member := n.Committee().Member(n.id) != nil; member && c.Score < whole {

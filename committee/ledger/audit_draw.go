@@ -35,7 +35,7 @@ const (
 type Drawn struct {
 	Member   committee.NodeID // with which the reporter did the audit
 	Draw     [32]byte         // chooses the symbol; see audit.Transcript.Draw
-	Deadline uint64           // last height at which it can be shown
+	Deadline uint64           // it can be shown up to this height, and since version 8 for as long as that takes on an idle chain
 }
 
 func (d *Drawn) listFields(c *codec) {
@@ -66,10 +66,13 @@ func (x *execution) examineReports() {
 		return
 	}
 	for _, key := range x.auditsDue(x.height) {
-		x.state.Delete(key)
 		id := committee.NodeID(key[10:])
 		v, err := readRecord[auditReport](x.state, auditReportKey(id), "report of audits")
 		panicIfDamaged(err)
+		if v.Stage == reportDrawn && !x.hasPassed(readNote(x.state, noteDrawn, id), x.params.idleTime(showBlocks)) {
+			continue
+		}
+		x.state.Delete(key)
 		if v.Stage == reportMade {
 			x.drawReport(id, v)
 			continue
@@ -104,6 +107,9 @@ func (x *execution) drawReport(id committee.NodeID, v auditReport) {
 	v.Stage, v.Drawn = reportDrawn, Drawn{Member: member, Draw: sha256.Sum256(seed[:]), Deadline: x.height + showBlocks}
 	x.state.Set(auditReportKey(id), encode(v))
 	x.state.Set(dueKey(v.Deadline+1, id), nil)
+	if x.version >= timedVersion {
+		writeNote(x.state, noteDrawn, id, x.time)
+	}
 	x.emit(AuditDrawn{Epoch: x.system.Epoch, Node: id, Drawn: v.Drawn})
 }
 
@@ -168,7 +174,8 @@ func (x *execution) hasEnded(id shard.BlobID) bool {
 
 // ShowAudit shows the transcript that was drawn from a member's report of audits: that it is in the report and gives the reported
 // score, that the other member has signed it, and that the reporter had a symbol that was drawn, too. If a member does not show
-// it within 100 blocks, its report does not count, and it pays a small part of its stake. Only the node's account may send it.
+// it within 100 blocks, its report does not count, and it pays a small part of its stake. Since version 8 of the rules it has at
+// least the time that these blocks take on an idle chain. Only the node's account may send it.
 type ShowAudit struct {
 	Node  committee.NodeID
 	Epoch committee.Epoch // the running one

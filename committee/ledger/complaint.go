@@ -12,7 +12,7 @@ const (
 	// complaintCap is the most that complaints can cost a node in one epoch, in basis points of its stake.
 	complaintCap = 100
 	// answerPart sets how much time a node has at least to answer a complaint:
-	// Params.HandoverBlocks/answerPart.
+	// that part of the hand-over's blocks and time.
 	answerPart = 10
 )
 
@@ -127,6 +127,9 @@ func (x *execution) noteComplaints(lost []Move) {
 	for _, v := range lost {
 		x.state.Set(complaintKey(v.From, v.Shard), encode(complaint{To: v.To, Height: x.height}))
 	}
+	if x.version >= timedVersion {
+		writeNote(x.state, noteComplained, lost[0].To, x.time)
+	}
 }
 
 // judgeComplaints decides the complaints of the running epoch, just before the next one begins.
@@ -167,7 +170,7 @@ func (x *execution) upheldComplaints(of []Complaint, given []Move) []Complaint {
 		return of
 	}
 	return slices.DeleteFunc(slices.Clone(of), func(c Complaint) bool {
-		return c.Denied || x.height-c.Height < x.params.HandoverBlocks/answerPart
+		return c.Denied || x.height-c.Height < x.params.HandoverBlocks/answerPart || !x.hadTimeToAnswer(c)
 	})
 }
 
@@ -190,7 +193,7 @@ func (x *execution) chargeComplaints(upheld []Complaint) {
 		of := upheld[:countSameNode(upheld, func(c Complaint) committee.NodeID { return c.To })]
 		upheld = upheld[len(of):]
 		count := uint64(len(of))
-		paid := x.penalize(of[0].To, FaultReceiver, count*uint64(x.params.ReceiverPenalty))
+		paid := x.penalize(of[0].To, FaultReceiver, x.handoverRate(count, x.params.ReceiverPenalty))
 		for len(of) > 0 {
 			n := countSameNode(of, func(c Complaint) committee.NodeID { return c.From })
 			at := slices.IndexFunc(all, func(a accused) bool { return a.id == of[0].From })

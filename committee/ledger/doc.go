@@ -29,13 +29,14 @@
 //
 //	hand-over ----------------> settled ----------> selected ----------> the next epoch
 //	      a quorum has reported,       half of             all of
-//	      or the deadline's height     Params.EpochDuration later
+//	      or the deadline has come     Params.EpochDuration later
 //
 // The next epoch waits for shards that are still being handed over, but only until the deadline. All of this
 // happens at the beginning of blocks, without any message: see epoch.go. If the genesis names a timekeeper,
 // that account can bring the last two steps forward. The next committee is selected by the stake, keys and
 // capacity votes of that moment. Later changes count for the committee after it. Stake that leaves a member is
-// held for committee.LiabilityPeriod: see liability.go.
+// held for committee.LiabilityPeriod: see liability.go. The deadlines of hand-overs and audits need both blocks and
+// time to pass: see deadline.go.
 //
 // # How it works
 //
@@ -51,7 +52,8 @@
 // A message takes a number of units of work, about a microsecond each. The sender pays for them, and a block
 // takes at most [MaxBlockWork]. The certificates of a block are verified together. A transaction that waits for
 // a block has not paid yet. So a [Screen] does the cheap checks first, stops at the first refusal, and leaves
-// BLS signatures to the block, where the sender pays even for a bad one.
+// BLS signatures to the block, where the sender pays even for a bad one. A node has an allowance for its duties, so
+// that these need no fee: see duty.go.
 //
 // # Invariants
 //

@@ -11,7 +11,7 @@ import "github.com/floe-storage/floe/committee"
 func (x *execution) advanceEpoch(now uint64) []ValidatorUpdate {
 	var updates []ValidatorUpdate
 	before := x.system
-	if x.system.Deadline != 0 && x.height >= x.system.Deadline {
+	if x.isHandoverOverdue() {
 		x.closeHandover()
 	}
 	x.settleHandover(now)
@@ -51,6 +51,7 @@ func (x *execution) changeEpoch(now uint64) []ValidatorUpdate {
 		x.judgeComplaints(x.assignmentOf(ended-1), before)
 	}
 	x.judgeAudits(before.Members)
+	x.forgetNotes()
 	x.paySubsidies(before.Members)
 	burned, carried := x.shareOut(before)
 

@@ -102,6 +102,11 @@ func (u *rules) chargeFee(state Store, tx *Signed) *Error {
 	if u.version >= feesVersion {
 		ring.Subsidized += tx.Fee // otherwise, paying too much would draw on the fund
 	}
+	if u.asksForAllowance(tx) {
+		if refusal := u.chargeAllowance(state, tx); refusal != nil {
+			return refusal
+		}
+	}
 	account.Balance -= tx.Fee
 	account.Nonce++
 	state.Set(accountKey(tx.Sender()), encode(account))
@@ -175,7 +180,7 @@ func (u *rules) checkTerms(tx *Signed) *Error {
 	if tx.Expiry-u.height > MaxTxLifetime {
 		return refuse(CodeTxExpired, "valid until height %d, at most %d after the present %d", tx.Expiry, MaxTxLifetime, u.height)
 	}
-	if least := u.leastFee(tx); tx.Fee < least {
+	if least := u.leastFee(tx); tx.Fee < least && !u.asksForAllowance(tx) {
 		return refuse(CodeFeeTooLow, "fee of %d FROST, %d are needed", tx.Fee, least)
 	}
 	return nil

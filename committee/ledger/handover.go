@@ -58,7 +58,8 @@ func movesBetween(before, after assignment) []Move {
 // Duty is what a node still has to do for the hand-over of the running epoch.
 type Duty struct {
 	Epoch    committee.Epoch
-	Deadline uint64        // height at which unreported shards count against the node; 0 if nothing is open
+	Deadline uint64        // height from which on unreported shards count against the node; 0 if nothing is open
+	Until    uint64        // ms since 1970: they do not count before this time either; 0 before version 8 of the rules
 	Take     []shard.Index // gained with the epoch and not reported by the node yet
 	Give     []shard.Index // lost with the epoch and not reported by the new holders yet
 	// Keep are the shards lost with the epoch that did not reach their new holders: reported as not handed
@@ -74,6 +75,13 @@ func ReadDuty(r Reader, id committee.NodeID) (Duty, error) {
 		return Duty{}, err
 	}
 	d := Duty{Epoch: sys.Epoch, Deadline: sys.Deadline}
+	if sys.Deadline != 0 && sys.Version() >= timedVersion {
+		params, err := ReadParams(r)
+		if err != nil {
+			return Duty{}, err
+		}
+		d.Until = sys.EpochStart + params.HandoverTime()
+	}
 	for _, m := range movesOf(r, handoverMissed) {
 		if m.From == id {
 			d.Keep = append(d.Keep, m.Shard)
@@ -165,8 +173,8 @@ func (x *execution) openHandover(before, after assignment) {
 }
 
 // closeHandover ends the hand-over at its deadline. A member that has not reported by then pays for each shard
-// as much as a node that did not hand it over. So silence is never cheaper than a complaint. The former holders
-// keep these shards, too.
+// as much as a node that did not hand it over, up to handoverCap. So silence is never cheaper than a complaint. The
+// former holders keep these shards, too.
 func (x *execution) closeHandover() {
 	open := openMoves(x.state)
 	slices.SortStableFunc(open, func(a, b Move) int { return a.To.Compare(b.To) })
@@ -184,7 +192,7 @@ func (x *execution) closeHandover() {
 		}
 		slices.Sort(shards)
 		x.emit(ShardsUnreported{Epoch: x.system.Epoch, Node: to, Shards: shards})
-		x.penalize(to, FaultReceiver, uint64(n)*uint64(x.params.SenderPenalty))
+		x.penalize(to, FaultReceiver, x.handoverRate(uint64(n), x.params.SenderPenalty))
 		open = open[n:]
 	}
 	x.handedOver()

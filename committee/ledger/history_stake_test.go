@@ -87,6 +87,7 @@ func (h *historian) drain() {
 			h.time += liabilityPeriod()
 		}
 		for range 2 * h.params().HandoverBlocks {
+			h.useHandoverTime()
 			h.block()
 		}
 		for _, s := range h.allStakes() {

@@ -12,7 +12,7 @@ type Ticket struct {
 	Sender   Address
 	Nonce    uint64
 	Expiry   uint64 // the last height at which it may enter a block
-	Fee      uint64 // FROST
+	Fee      uint64 // FROST; a duty without a fee counts as if it paid the lowest one
 	LeastFee uint64 // lowest fee that it may pay, in FROST
 	Work     uint64 // units, see Machine.Work
 	KeyWork  uint64 // part of Work for new keys of nodes
@@ -46,9 +46,10 @@ func (s *Screen) Read(tx []byte) (Ticket, TxResult) {
 	if refusal != nil {
 		return Ticket{}, refusedResult(refusal)
 	}
+	least := s.rules.leastFee(&signed)
 	return Ticket{
 		Hash: signed.hash, Sender: signed.Sender(), Nonce: signed.Nonce, Expiry: signed.Expiry,
-		Fee: signed.Fee, LeastFee: s.rules.leastFee(&signed), Work: workOf(signed.Messages), KeyWork: keyWork(signed.Messages),
+		Fee: max(signed.Fee, least), LeastFee: least, Work: workOf(signed.Messages), KeyWork: keyWork(signed.Messages),
 	}, TxResult{}
 }
 

@@ -83,6 +83,9 @@ import (
 //	2a 02                               epoch(4): the last one in which the time for reports was over
 //	2a 03 height(8) node(32)            nothing: when to look at a member's report
 //	2b epoch(4) blob ID(32)             one byte: a certified blob that was deleted in an epoch, until some blocks after it
+//	35 00 node(32)                      used(8): how much of its allowance for duties a node has used in the running epoch
+//	35 01 node(32)                      time(8): when a member complained about shards in the running epoch
+//	35 02 node(32)                      time(8): when its report of audits was drawn in the running epoch
 //	32 00 pool(32)                      AutoRenewal: the order to extend a pool from its owner's account
 //	32 01 epoch(4) end(4) pool(32)      nothing: the orders that the network looks at in an epoch
 //	32 02 pool(32)                      label: by which its owner knows a pool
@@ -146,7 +149,7 @@ type Params struct {
 	ChainID        string
 	Shards         uint16
 	EpochDuration  uint64 // ms from the end of the hand-over phase to the next epoch, at least
-	HandoverBlocks uint64 // after which the hand-over of shards ends in any case
+	HandoverBlocks uint64 // after which the hand-over of shards ends in any case, but not before HandoverTime
 	MaxEpochsAhead uint32 // how far ahead storage is sold
 	CommitteeSize  uint32 // the most nodes that may hold shards
 	Capacity       uint64 // encoded bytes that the network sells per epoch
@@ -188,7 +191,7 @@ type System struct {
 	Supply     uint64 // FROST in existence
 	Phase      Phase
 	Settled    uint64 // ms since 1970: when the running epoch's hand-over ended; 0 during it
-	Deadline   uint64 // height at which the hand-over ends in any case; 0 if no shard is left to hand over
+	Deadline   uint64 // height from which on the hand-over ends once its time is over; 0 if no shard is left to hand over
 	Synced     uint16 // shards of the members that hold what they should
 	Capacity   uint64 // encoded bytes that the next committee's members have voted for; 0 unless it is chosen
 	Protocol   Protocol

@@ -76,6 +76,7 @@ func (w *world) next() BlockResult {
 func (w *world) hand() {
 	w.t.Helper()
 	for s := w.system(); s.Phase == PhaseHandover || s.Deadline != 0; s = w.system() {
+		w.useHandoverTime()
 		w.block()
 	}
 }

@@ -15,7 +15,7 @@ import (
 // pay. The member pays Params.ReceiverPenalty for the shard, so that it does not complain lightly. The former
 // holder pays Params.SenderPenalty, but no more than the member, and for all complaints of an epoch at most 1 %
 // of its stake. Before version 3 of the rules both paid at once, and under version 1 the former holder could
-// pay more than the member.
+// pay more than the member. Since version 8 the member pays at most 1 % of its stake, too.
 //
 // The former holder keeps the shards until the end of the epoch all the same, because what could not be
 // recovered yet may be nowhere else. A member that gained no shard has nothing to report. A member that reports

@@ -279,7 +279,7 @@ func (w *world) block(txs ...[]byte) BlockResult {
 	w.t.Helper()
 	w.height++
 	w.time += 10
-	before, waits := powers(w.t, w.state), w.system().Deadline > w.height // for what is being handed over
+	before, waits := powers(w.t, w.state), w.waitsForShards()
 	out := w.machine.ApplyBlock(w.state, Block{Height: w.height, Time: w.time, Txs: txs, Evidence: w.evidence, Hash: hashOfHeight(w.height)})
 	w.evidence = nil
 	if len(out.Txs) != len(txs) {
@@ -288,10 +288,24 @@ func (w *world) block(txs ...[]byte) BlockResult {
 	checkValidators(w.t, before, powers(w.t, w.state), out.Validators)
 	checkState(w.t, w.state)
 	sys, late := w.system(), w.params().EpochDuration
-	if sys.Deadline != 0 && sys.Deadline <= w.height || sys.Phase != PhaseHandover && !waits && w.time >= sys.Settled+late {
+	if sys.Deadline != 0 && !w.waitsForShards() || sys.Phase != PhaseHandover && !waits && w.time >= sys.Settled+late {
 		w.t.Fatalf("height %d at %d: the epoch stands still: %+v", w.height, w.time, sys)
 	}
 	return out
+}
+
+// waitsForShards reports whether shards are being handed over, and a block of w's height and time leaves time for it.
+func (w *world) waitsForShards() bool {
+	d, err := ReadDuty(w.state, committee.NodeID{})
+	return value(w, d, err).Deadline > w.height || d.Until > w.time
+}
+
+// useHandoverTime lets the time of the hand-over pass, if the next block is the last one that it may take.
+func (w *world) useHandoverTime() {
+	d, err := ReadDuty(w.state, committee.NodeID{})
+	if value(w, d, err).Deadline <= w.height+1 {
+		w.time = max(w.time, d.Until)
+	}
 }
 
 // turn applies the first block of the next epoch.

@@ -42,7 +42,7 @@ func (w *Wallet) tryMessages(r ledger.Reader, height uint64, messages []ledger.M
 	tx.Fee = params.Fee(tx)
 	var machine ledger.Machine
 	checker := machine.NewChecker(r, height)
-	result := checker.Check(tx.Sign(w.key))
+	result, _ := payOrGoFree(&tx, func() (ledger.TxResult, error) { return checker.Check(tx.Sign(w.key)), nil }) // no error can come
 	if err := result.Err(); err != nil {
 		return Trial{}, err
 	}

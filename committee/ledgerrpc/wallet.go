@@ -92,7 +92,7 @@ func (s Sent) Object(message int) committee.ObjectID { return s.Objects[message]
 
 // Send signs the messages as one transaction, broadcasts it and waits until it is in a block. If the ledger
 // refuses it, the error is a *[ledger.Error]. If ctx ends or no peer answers, the transaction may still enter a
-// block.
+// block. If the account cannot pay for a node's duties, Send uses the node's allowance; see [ledger.AreDuties].
 func (w *Wallet) Send(ctx context.Context, messages ...ledger.Message) (Sent, error) {
 	return w.SendNoted(ctx, func([]byte) error { return nil }, messages...)
 }
@@ -138,14 +138,13 @@ func (w *Wallet) Begin(ctx context.Context, note func(tx []byte) error, messages
 		if tx.Fee > w.maxFee {
 			return nil, fmt.Errorf("%w: %d FROST, at most %d", ErrFee, tx.Fee, w.maxFee)
 		}
-		b := tx.Sign(w.key)
-		if err := note(b); err != nil {
-			return nil, fmt.Errorf("note transaction: %w", err)
-		}
-		result, err := w.ledger.Broadcast(ctx, b)
+		var b []byte
+		result, err := payOrGoFree(&tx, func() (ledger.TxResult, error) {
+			b = tx.Sign(w.key)
+			return w.offer(ctx, note, b)
+		})
 		if err != nil {
-			w.known = false
-			return nil, fmt.Errorf("broadcast transaction: %w", err)
+			return nil, err
 		}
 		switch ledger.Code(result.Code) {
 		case ledger.CodeOK:
@@ -168,6 +167,34 @@ func (w *Wallet) Begin(ctx context.Context, note func(tx []byte) error, messages
 		}
 	}
 	return nil, fmt.Errorf("%w: no free nonce found", ErrUnavailable)
+}
+
+// offer notes a transaction and broadcasts it. The caller holds the turn.
+func (w *Wallet) offer(ctx context.Context, note func(tx []byte) error, tx []byte) (ledger.TxResult, error) {
+	if err := note(tx); err != nil {
+		return ledger.TxResult{}, fmt.Errorf("note transaction: %w", err)
+	}
+	result, err := w.ledger.Broadcast(ctx, tx)
+	if err != nil {
+		w.known = false
+		return result, fmt.Errorf("broadcast transaction: %w", err)
+	}
+	return result, nil
+}
+
+// payOrGoFree calls try with tx as it is. If the account cannot pay and tx has a node's duties, it takes the fee out of
+// tx and calls try again. If the ledger wants a fee after all, the first refusal says best what is missing.
+func payOrGoFree(tx *ledger.Tx, try func() (ledger.TxResult, error)) (ledger.TxResult, error) {
+	paid, err := try()
+	if err != nil || ledger.Code(paid.Code) != ledger.CodeInsufficientFunds || !ledger.AreDuties(tx.Messages) {
+		return paid, err
+	}
+	tx.Fee = 0
+	free, err := try()
+	if ledger.Code(free.Code) == ledger.CodeFeeTooLow {
+		return paid, err
+	}
+	return free, err
 }
 
 func pause(ctx context.Context, d time.Duration) error {

@@ -77,6 +77,8 @@ type Stake struct {
 	Earned  []Earned `json:"earned,omitempty"`
 	// Risks say what the node may lose, and why; empty while all is well.
 	Risks []string `json:"risks,omitempty"`
+	// Unable says why the node cannot send its reports to the ledger, and what to do; "" if it can.
+	Unable string `json:"unable,omitempty"`
 }
 
 // Earned is what a node was paid for an epoch, in FROST.
@@ -209,6 +211,7 @@ func (s *Status) Judge(now time.Time) {
 	missing(!s.Network.Reach.Direct && len(s.Network.Reach.Relays) == 0,
 		"nobody can dial this node, and no relay has taken it yet: open its UDP port, or have the router forward it and announce the address")
 	missing(len(s.Network.Others) > 0, "%s: %s", otherVersions(len(s.Network.Others)), strings.Join(s.Network.Others, ", "))
+	missing(s.Stake.Unable != "", "%s", s.Stake.Unable)
 	missing(s.Shards.Moving > 0, "%s of %d to be taken over", formatCount(s.Shards.Moving, "shard"), len(s.Shards.Held))
 	missing(s.Repair.Lost > 0, "%s", s.Repair.describeRestoring(now))
 	missing(s.Store.Full, "disk full: writes are refused: make room, or take a larger disk; nothing that was acknowledged is lost")

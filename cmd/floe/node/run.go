@@ -330,10 +330,17 @@ func (w *nodeWatcher) describeState(ctx context.Context) (string, error) {
 		declared = nil // the devnet tells its nodes where the others are, whatever the ledger says
 	}
 	var s nodeStage
+	var unable string
 	err = w.node.Ledger().View(ctx, func(r ledger.Reader, _ uint64) (err error) {
+		if unable, err = w.node.Inability(r); err != nil {
+			return err
+		}
 		s, err = readNodeStage(r, w.home.dir, declared, w.node.ID(), w.account)
 		return err
 	})
+	if unable != "" {
+		return "not ready: " + unable, err
+	}
 	if err == nil && !s.registered && w.node.HasLeft() {
 		return "it has left the network: it can be stopped", nil
 	}

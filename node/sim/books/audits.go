@@ -28,6 +28,7 @@ type saidRecord struct {
 	scores   string // one byte for each member; none if the report does not count
 	height   uint64
 	deadline uint64 // for what the member has to show; 0: nothing
+	drawn    uint64 // when it was drawn, in ms since 1970
 }
 
 // drawReports draws reports. A member whose report is drawn has to show something. If it does not, its report does not count.
@@ -36,10 +37,10 @@ func (b *Books) drawReports(hash [32]byte) {
 		switch {
 		case r.height+drawnLater == b.height:
 			if b.isDrawn(id, hash) {
-				r.deadline = b.height + showTime
+				r.deadline, r.drawn = b.height+showTime, b.time
 				b.said.set(id, r)
 			}
-		case r.deadline != 0 && b.height > r.deadline:
+		case r.deadline != 0 && b.height > r.deadline && b.isOver(r.drawn, b.timeOf(showTime)):
 			b.said.set(id, saidRecord{height: r.height})
 			b.burnStake(id, silentFine, math.MaxUint64, b.epoch)
 		}

@@ -1,6 +1,7 @@
 package books
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/floe-storage/floe/audit"
@@ -64,11 +65,18 @@ func TestAudits(t *testing.T) {
 		for range 110 {
 			expect(pay)
 		}
-		if w.books.supply == supply {
+		if w.books.supply != supply {
+			t.Error("somebody pays, although only the blocks have passed")
+		}
+		w.late = 2 * rpctest.EpochDuration
+		expect(pay)
+		fined := func(m ledger.Founder) bool {
+			n, err := ledger.ReadNode(w.state, ledger.NodeIDOf(m.BLSKey))
+			return err == nil && n.Stake < m.Stake
+		}
+		if !slices.ContainsFunc(nodes, fined) {
 			t.Error("nobody pays although nobody has shown anything")
 		}
-		w.late = rpctest.EpochDuration
-		expect(pay)
 		if w.books.epoch != 2 {
 			t.Errorf("epoch %d", w.books.epoch)
 		}

@@ -20,6 +20,7 @@ const (
 type accusation struct {
 	to     committee.NodeID // the node that complains
 	height uint64
+	time   uint64
 	denied bool
 }
 
@@ -28,7 +29,7 @@ type accusation struct {
 func (x *txExecution) chargeLostShards(m ledger.ReportSync) {
 	if x.version >= 3 {
 		for _, s := range m.Lost {
-			x.accused.set(accused{x.handing.get(s), s}, accusation{to: m.Node, height: x.height})
+			x.accused.set(accused{x.handing.get(s), s}, accusation{to: m.Node, height: x.height, time: x.time})
 		}
 		return
 	}
@@ -98,7 +99,8 @@ func (b *Books) decideComplaints() {
 	for key, v := range b.accused.rows {
 		b.accused.drop(key)
 		most := len(by[key.node]) > 1 && 2*all[key.node] > had[key.node]
-		if !most && (v.denied || b.height-v.height < b.params.HandoverBlocks/answerPart) {
+		hadTime := b.height-v.height >= b.params.HandoverBlocks/answerPart && b.isOver(v.time, b.timeOf(b.params.HandoverBlocks)/answerPart)
+		if !most && (v.denied || !hadTime) {
 			continue
 		}
 		upheld[pair{v.to, key.node}]++
@@ -110,7 +112,7 @@ func (b *Books) decideComplaints() {
 		return cmp.Or(x.to.Compare(y.to), x.from.Compare(y.from))
 	}) {
 		if _, ok := paid[p.to]; !ok {
-			paid[p.to] = b.burnStake(p.to, made[p.to]*uint64(b.params.ReceiverPenalty), math.MaxUint64, b.epoch)
+			paid[p.to] = b.burnStake(p.to, b.capped(made[p.to]*uint64(b.params.ReceiverPenalty)), math.MaxUint64, b.epoch)
 		}
 		limit := min(mulDiv(paid[p.to], upheld[p], made[p.to]), left[p.from])
 		left[p.from] -= b.burnStake(p.from, upheld[p]*uint64(b.params.SenderPenalty), limit, b.epoch)

@@ -55,6 +55,9 @@ func (b *Books) executeTx(tx []byte, r ledger.TxResult) {
 		b.addFault("%v paid %d FROST for transaction %d with a fee of %d; it had %d, and the next one is %d", x.sender, r.Fee, s.Nonce, s.Fee, a.balance, a.nonce)
 		return
 	}
+	if s.Fee < b.params.Fee(s.Tx) && !b.mayGoFree(s) {
+		b.addFault("%v paid only %d FROST for %T", x.sender, s.Fee, s.Messages[0])
+	}
 	b.accounts.set(x.sender, accountRecord{a.balance - s.Fee, a.nonce + 1})
 	b.noteReview(x.sender)
 	if b.version >= 2 {
@@ -66,6 +69,16 @@ func (b *Books) executeTx(tx []byte, r ledger.TxResult) {
 		t.keep()
 	}
 	x.applyMessages(s.Messages, r)
+}
+
+// mayGoFree reports whether a transaction needs no fee: since version 8, the duties that a node's account sends. The books
+// do not count how many there are.
+func (b *Books) mayGoFree(s ledger.Signed) bool {
+	ownsNode := false
+	for _, n := range b.nodes.rows {
+		ownsNode = ownsNode || n.account == s.Sender()
+	}
+	return b.version >= 8 && s.Fee == 0 && ownsNode && ledger.AreDuties(s.Messages)
 }
 
 // hasPaidFee reports whether a transaction has paid its fee, even if its messages were refused.

@@ -25,7 +25,7 @@ func (b *Books) beginBlock(block ledger.Block, said []ledger.Event, r ledger.Rea
 		b.punishDoubleSigner(v)
 	}
 	b.drawReports(block.Hash)
-	if b.deadline != 0 && b.height >= b.deadline {
+	if b.deadline != 0 && b.height >= b.deadline && b.isOver(b.started, b.timeOf(b.params.HandoverBlocks)) {
 		b.closeHandover()
 	}
 	b.settleHandover(block.Time)
@@ -106,7 +106,7 @@ func (b *Books) closeHandover() {
 		b.handing.drop(s)
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(late), committee.NodeID.Compare) {
-		b.burnStake(id, late[id]*uint64(b.params.SenderPenalty), math.MaxUint64, b.epoch)
+		b.burnStake(id, b.capped(late[id]*uint64(b.params.SenderPenalty)), math.MaxUint64, b.epoch)
 	}
 	b.deadline = 0
 	b.releaseServed()
