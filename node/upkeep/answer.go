@@ -13,7 +13,7 @@ import (
 
 // Answer denies untrue complaints on the ledger, until ctx ends: complaints that this node has not handed over
 // shards, although it has all of them. A node pays for complaints that it does not deny by the end of the epoch. The
-// node's account pays for the answers.
+// node's account sends the answers.
 func (k *Keeper) Answer(ctx context.Context) error {
 	wallet := ledgerrpc.NewWallet(k.chain.Ledger, k.cfg.Account)
 	for {

@@ -4,6 +4,7 @@
 //	others.go    the other members and the store, for those two
 //	handover.go  taking over an epoch's new shards
 //	migrate.go   moving them here from their former holders
+//	deadline.go  reporting them in time, however many blobs there are
 //	answer.go    denying complaints that are untrue
 //	release.go   forgetting shards that others have taken over
 //	scrub.go     reading everything again, slowly, and repairing what is bad

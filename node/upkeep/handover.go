@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/floe-storage/floe/committee"
@@ -22,10 +23,13 @@ const (
 )
 
 // TakeOver moves the node's new shards here at the start of each epoch. It has the slivers repaired that did not
-// arrive, and reports to the ledger when the node holds everything, until ctx ends. The node's account pays for the
+// arrive, and reports to the ledger when the node holds everything, until ctx ends. The node's account sends the
 // reports.
 func (k *Keeper) TakeOver(ctx context.Context) error {
 	wallet := ledgerrpc.NewWallet(k.chain.Ledger, k.cfg.Account)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { k.watchDeadlines(ctx, wallet) })
 	for {
 		var again <-chan time.Time
 		err := k.takeShards(ctx)
@@ -109,7 +113,7 @@ func (k *Keeper) reportShards(ctx context.Context, wallet *ledgerrpc.Wallet) err
 		return err
 	}
 	shards := repair.Shards(t.moves)
-	late := t.height >= t.deadline
+	late := t.deadline.before(giveUpPart).hasCome(t.height, time.Now())
 	complaints, err := k.migrator.Complaints(ctx, epoch, shards, k.lost, late)
 	if errors.Is(err, repair.ErrMissing) {
 		wait, cancel := context.WithTimeout(ctx, repairPatience)

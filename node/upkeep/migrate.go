@@ -19,7 +19,7 @@ type takeoverPlan struct {
 	epoch    committee.Epoch
 	moves    []repair.Move
 	height   uint64 // of the ledger that says this
-	deadline uint64 // height by which the node should report
+	deadline deadline
 }
 
 // readTakeoverPlan returns the shards that self still has to take over.
@@ -39,7 +39,7 @@ func readTakeoverPlan(ctx context.Context, c ledgerrpc.Backend, self committee.N
 		if err != nil {
 			return err
 		}
-		t.deadline = duty.Deadline - min(duty.Deadline, params.HandoverBlocks/5)
+		t.deadline = deadlineOf(duty, params)
 		for _, s := range duty.Take {
 			t.moves = append(t.moves, repair.Move{Shard: s, From: *before.Holder(s)})
 		}
@@ -63,13 +63,14 @@ func (k *Keeper) migrate(ctx context.Context, t takeoverPlan) (lost []shard.Inde
 	var watching sync.WaitGroup
 	watching.Go(func() { // returns with within
 		defer cancel()
-		for h := t.height; h < t.deadline && k.chain.Committee().Epoch() == t.epoch; h++ {
-			k.hurried.Store(h-t.height > t.deadline-h) // once half of the time is gone, the move no longer waits for others
-			if k.chain.Ledger.WaitHeight(within, h+1) != nil {
-				return
-			}
+		k.hurried.Store(false)
+		if !k.awaitMoment(within, t.epoch, t.deadline.before(hurryPart)) {
+			return
 		}
-		k.log.WarnContext(ctx, "the time to take shards over is up", "epoch", t.epoch)
+		k.hurried.Store(true)
+		if k.awaitMoment(within, t.epoch, t.deadline.before(giveUpPart)) {
+			k.log.WarnContext(ctx, "the time to take shards over is up", "epoch", t.epoch)
+		}
 	})
 	began := time.Now()
 	outcomes, err := k.migrator.Run(within, t.epoch, t.moves)
@@ -79,9 +80,17 @@ func (k *Keeper) migrate(ctx context.Context, t takeoverPlan) (lost []shard.Inde
 	if err != nil && !late {
 		return nil, fmt.Errorf("move %d shards: %w", len(shards), err)
 	}
+	var unfinished []shard.Index
+	for _, o := range outcomes {
+		if o.Err != nil {
+			unfinished = append(unfinished, o.Shard)
+		}
+	}
+	k.notePulled(t.epoch, unfinished)
 	if lost, err = k.migrator.Lost(ctx, t.epoch, outcomes); err != nil {
 		return nil, err
 	}
+	k.notePulled(t.epoch, lost)
 	k.log.InfoContext(ctx, "shards were moved here", "epoch", t.epoch, "shards", len(shards), "lost", len(lost), "elapsed", time.Since(began))
 	return lost, nil
 }

@@ -87,13 +87,15 @@ type Keeper struct {
 	lost     []shard.Index   // shards that the former holders did not hand over in that epoch; only TakeOver uses it
 	awaited  atomic.Uint32   // the epoch that moving is about
 	hurried  atomic.Bool     // the time to move shards is running out
+	pulled   atomic.Pointer[pulledShards]
+	pullEnds chan struct{} // signals watchDeadlines that pulled is set
 }
 
 // New returns a keeper that does nothing yet.
 func New(cfg Config) (*Keeper, error) {
 	k := &Keeper{
 		cfg: cfg, self: cfg.Self, params: cfg.Params, chain: cfg.Chain, custody: cfg.Custody, store: cfg.Store, log: cfg.Logger,
-		turned: make(chan struct{}, 1), released: make(chan struct{}, 1), accused: make(chan struct{}, 1),
+		turned: make(chan struct{}, 1), released: make(chan struct{}, 1), accused: make(chan struct{}, 1), pullEnds: make(chan struct{}, 1),
 	}
 	var err error
 	if k.repairer, err = repair.New(repair.Config{
