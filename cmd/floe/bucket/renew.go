@@ -62,6 +62,7 @@ Examples:
 // monthlyFlag is an amount of more than 0 FROST. 0: the flag was not given.
 type monthlyFlag uint64
 
+// Type names the flag's value in the help.
 func (m *monthlyFlag) Type() string { return "amount" }
 
 func (m *monthlyFlag) String() string {
@@ -71,6 +72,7 @@ func (m *monthlyFlag) String() string {
 	return cli.FormatWAL(uint64(*m)) + "WAL"
 }
 
+// Set parses the flag's value.
 func (m *monthlyFlag) Set(text string) error {
 	amount, err := cli.ParseAmount(text)
 	if err == nil && amount == 0 {

@@ -111,7 +111,7 @@ func watchFolder(ctx context.Context, a *cli.App, b *bucket.Bucket, p bucketPath
 		}
 		err = cmp.Or(err, b.Refresh(ctx))
 		if ctx.Err() != nil {
-			return nil
+			return nil //nolint:nilerr // being stopped is the normal end
 		}
 		if err != nil {
 			a.PrintNotice("%v; trying again", err)
