@@ -2,6 +2,7 @@ package comet
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 
@@ -39,12 +40,17 @@ func (l logBridge) Warn(msg string, keyvals ...any) { l.writeLine(slog.LevelWarn
 
 // Error implements [log.Logger].
 func (l logBridge) Error(msg string, keyvals ...any) {
-	l.writeLine(slog.LevelWarn, msg, keyvals)
+	level := slog.LevelWarn
 	for _, v := range keyvals {
-		if err, ok := v.(error); ok && l.full != nil && lacksRoom(err) {
+		err, _ := v.(error)
+		if errors.Is(err, errDoubt) { // at each step of each height while a validator catches up
+			level = slog.LevelDebug
+		}
+		if err != nil && l.full != nil && lacksRoom(err) {
 			l.full(err)
 		}
 	}
+	l.writeLine(level, msg, keyvals)
 }
 
 // With implements [log.Logger].

@@ -34,7 +34,7 @@ func nodeError(err error, dir string) error {
 	case errors.Is(err, store.ErrFull), errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return cli.WithHint(fmt.Errorf("the disk is full: %w", err), makeRoom(dir))
 	case errors.Is(err, comet.ErrSignState):
-		return cli.WithHint(cli.DamagedFiles(err), "put the record back with floe node restore: without it the node could sign twice, and lose stake")
+		return cli.WithHint(cli.DamagedFiles(err), "floe node restore --sign-state --dir "+dir+" makes a new record, with which the node does not sign twice")
 	case errors.Is(err, comet.ErrWrongChain):
 		return cli.WithHint(err, "the directory holds the chain of another network: join that one's card again, or take a new directory")
 	case errors.Is(err, light.ErrExpired):

@@ -37,7 +37,7 @@ func TestNodeError(t *testing.T) {
 		{syscall.EDQUOT, "the disk is full", "make room", cli.ExitError},
 		{ledger.ErrProtocol, "does not know", "install a newer release", cli.ExitError},
 		{comet.ErrHalted, "halted", "it goes on where it was", cli.ExitError},
-		{comet.ErrSignState, "", "floe node restore", cli.ExitCorrupt},
+		{comet.ErrSignState, "", "floe node restore --sign-state --dir " + dir, cli.ExitCorrupt},
 		{comet.ErrWrongChain, "", "join that one's card again", cli.ExitWrongNetwork},
 		{light.ErrExpired, "", "get a new card", cli.ExitError},
 		{light.ErrClock, "clock", "timedatectl", cli.ExitError},

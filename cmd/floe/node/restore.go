@@ -13,11 +13,13 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/config"
 	"github.com/floe-storage/floe/cmd/floe/nodedir"
+	"github.com/floe-storage/floe/committee/comet"
 	"github.com/floe-storage/floe/node"
 )
 
 func newRestoreCommand(a *cli.App) *cobra.Command {
 	var dir, passphrase string
+	var signState bool
 	cmd := &cobra.Command{
 		Use:   "restore FILE --dir DIR",
 		Short: "make a node of a copy of its keys",
@@ -28,18 +30,48 @@ its former self may have signed: it waits until it has heard from the committee 
 far the chain is, and lets the next block go by.
 
 That protects against a machine that is gone, not against one that still runs: two
-nodes with the same keys sign twice, and lose stake for it.` + cli.ExitHelp(cli.ExitNotFound, cli.ExitExists),
-		Args: cli.ExactArgs(1, "a copy of a node"),
+nodes with the same keys sign twice, and lose stake for it.
+
+With --sign-state and no FILE, restore replaces only the record of the last signature
+in DIR, if that is lost or damaged. The node is then as careful as a restored one.` + cli.ExitHelp(cli.ExitNotFound, cli.ExitExists),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if signState {
+				return cli.ExactArgs(0, "no copy with --sign-state")(cmd, args)
+			}
+			return cli.ExactArgs(1, "a copy of a node")(cmd, args)
+		},
 		RunE: func(_ *cobra.Command, args []string) error {
 			if dir == "" {
 				return cli.WrongUsage(errors.New("--dir is missing"), "say where the node's files are to be")
+			}
+			if signState {
+				return resetSignState(a, dir)
 			}
 			return restoreNode(a, args[0], dir, passphrase)
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", "", "directory to make")
 	cmd.Flags().StringVar(&passphrase, "passphrase-file", "", "decrypt with the first line of this file")
+	cmd.Flags().BoolVar(&signState, "sign-state", false, "replace only a lost or damaged record of the last signature")
 	return cmd
+}
+
+// resetSignState gives the stopped node in dir a new record of its last signature.
+func resetSignState(a *cli.App, dir string) (err error) {
+	release, err := nodedir.Lock(dir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, release()) }()
+	if err := nodedir.CheckKeys(dir); err != nil {
+		return err
+	}
+	if err := comet.ResetSignState(filepath.Dir(node.SignStateFile(dir))); err != nil {
+		return err
+	}
+	a.PrintNotice("the node in %s has a new record of its last signature, and signs nothing until it knows how far the chain is", dir)
+	a.PrintNotice("next: floe node run --dir %s", dir)
+	return nil
 }
 
 func restoreNode(a *cli.App, file, dir, words string) error {

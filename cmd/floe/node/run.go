@@ -114,6 +114,9 @@ func runNode(ctx context.Context, a *cli.App, dir string, o nodedir.Config, w *d
 			return err
 		}
 	}
+	if warning := describeEmptyStore(dir); warning != "" {
+		a.PrintNotice("%s", warning)
+	}
 	purse, err := h.loadFaucetKey()
 	if err != nil {
 		return err
@@ -227,7 +230,7 @@ func (h *nodeHome) loadFaucetKey() (ed25519.PrivateKey, error) {
 func openNode(ctx context.Context, a *cli.App, h *nodeHome, keys *node.Keys) (*node.Node, *p2p.Host, error) {
 	log := slog.New(slog.DiscardHandler)
 	if a.Verbose || !h.file.Silent {
-		log = slog.New(slog.NewTextHandler(a.Err, &slog.HandlerOptions{Level: h.file.Log}))
+		log = slog.New(newRepeatFilter(slog.NewTextHandler(a.Err, &slog.HandlerOptions{Level: h.file.Log})))
 	}
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()

@@ -49,7 +49,7 @@ func CheckKeys(dir string) error {
 	}
 	return cli.WithHint(
 		fmt.Errorf("a key of the node in %s is lost: %w", dir, errors.Join(missing...)),
-		"put it back with floe node restore; without it this is another node, and what was staked on it has to be asked back",
+		"put it back with floe node restore FILE --dir NEW, into a new directory; without it this is another node, and what was staked on it has to be asked back",
 	)
 }
 
