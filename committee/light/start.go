@@ -31,11 +31,11 @@ func (c *Client) Checkpoint() []byte {
 func marshalBlock(b *cmttypes.LightBlock) []byte {
 	pb, err := b.ToProto()
 	if err != nil {
-		panic(err) // invariant: the block was made from this form
+		panic(err) //nolint:forbidigo // invariant: the block was made from this form
 	}
 	raw, err := pb.Marshal()
 	if err != nil {
-		panic(err) // invariant: as above
+		panic(err) //nolint:forbidigo // invariant: as above
 	}
 	return raw
 }

@@ -68,6 +68,6 @@ func (k *Keeper) ReportForks(ctx context.Context) {
 	k.mu.Unlock()
 	for _, f := range forks {
 		takers := k.ledger.ReportFork(ctx, f.Evidence)
-		k.cfg.Logger.WarnContext(ctx, "fork reported", "height", f.Height, "taken by", takers)
+		k.cfg.Logger.WarnContext(ctx, "fork reported", "height", f.Height, "taken_by", takers)
 	}
 }

@@ -98,7 +98,7 @@ func Open(host *p2p.Host, cfg Config) (*Keeper, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	if cfg.Notice == nil {
-		cfg.Notice = func(text string) { cfg.Logger.Warn(text) }
+		cfg.Notice = func(text string) { cfg.Logger.Warn("trust in the ledger needs attention", "notice", text) }
 	}
 	k := &Keeper{cfg: cfg, host: host, dir: cfg.dir(), start: cfg.recall(host.Network())}
 	k.loadForks()
