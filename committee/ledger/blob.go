@@ -214,7 +214,10 @@ func (x *execution) addBlob(b Blob) { replaceRecord(x.state, nil, &b) }
 
 func (x *execution) changeBlob(before, after Blob) { replaceRecord(x.state, &before, &after) }
 
-func (x *execution) dropBlob(b Blob) { dropBlob(x.state, b) }
+func (x *execution) dropBlob(b Blob) {
+	x.logDropped(b)
+	dropBlob(x.state, b)
+}
 
 // dropBlob removes a blob object with its certificate and its attributes.
 func dropBlob(s Store, b Blob) {

@@ -94,6 +94,8 @@ const (
 
 	CodeOrderExpired Code = 181 // nodes need not keep the blobs of the order any more
 	CodeOrderUsed    Code = 182 // the order was fulfilled before
+
+	CodePoolChanged Code = 200 // the pool is no longer as its guard wants it
 )
 
 // An Error says why the ledger refused something.
@@ -110,4 +112,4 @@ func refuse(c Code, format string, args ...any) *Error {
 }
 
 // lastCode is the highest code.
-const lastCode = CodeOrderUsed
+const lastCode = CodePoolChanged

@@ -55,6 +55,7 @@ type execution struct {
 	made    []committee.ObjectID // objects made so far
 	order   *Order               // has the IDs of the blobs that are registered next; nil: none
 	ordered uint32               // number of the next blob in the order
+	guard   *GuardPool           // for the next blob of a pool that is certified; nil: none
 	sent    bool                 // whether an account got FROST
 	opened  []Address            // empty accounts that got FROST, since version 4
 	parts   parts

@@ -162,6 +162,8 @@ func messageCodec(kind byte) (recordCodec[Message], bool) {
 		return codecOf[Message, JoinStake](), true
 	case kindRedelegate:
 		return codecOf[Message, Redelegate](), true
+	case kindGuardPool:
+		return codecOf[Message, GuardPool](), true
 	case kindFulfillOrder:
 		return codecOf[Message, FulfillOrder](), true
 	}

@@ -87,6 +87,7 @@ func (x *execution) changePool(before, after Pool) {
 
 func (x *execution) dropPool(p Pool) {
 	x.dropRenewal(p)
+	x.deleteIfSet(PoolHistoryKey(p.ID))
 	replaceRecord(x.state, &p, nil)
 	x.returnPartDeposit(p.ID, p.Owner)
 }

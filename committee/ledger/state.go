@@ -83,6 +83,9 @@ import (
 //	2a 02                               epoch(4): the last one in which the time for reports was over
 //	2a 03 height(8) node(32)            nothing: when to look at a member's report
 //	2b epoch(4) blob ID(32)             one byte: a certified blob that was deleted in an epoch, until some blocks after it
+//	30 pool(32)                         PoolHistory
+//	31 pool(32) 00 height(8) object(32) LoggedBlob: the certified blobs of a pool, by height
+//	31 pool(32) 01 object(32)           PinnedBlob
 //	35 00 node(32)                      used(8): how much of its allowance for duties a node has used in the running epoch
 //	35 01 node(32)                      time(8): when a member complained about shards in the running epoch
 //	35 02 node(32)                      time(8): when its report of audits was drawn in the running epoch

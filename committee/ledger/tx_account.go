@@ -120,6 +120,9 @@ func (x *execution) changeOwner(kind ObjectKind, r Ref, to Address) *Error {
 		p.Owner = to
 		x.dropOwnerRecords(before)
 		x.changePool(before, p)
+		if to != before.Owner {
+			x.changeHistory(p.ID, func(h *PoolHistory) { h.Received = x.height })
+		}
 	case KindStake:
 		before, err := x.ownedStake(r)
 		if err != nil {

@@ -169,6 +169,7 @@ func (m CertifyBlob) apply(x *execution) *Error {
 	b.Point = Point{Height: x.height, Tx: x.hash, Event: uint32(len(x.events))}
 	b.Deposit = 0
 	x.changeBlob(before, b)
+	x.logCertified(b)
 	x.state.Set(CertificateKey(b.ID), encode(endorsement{Signers: m.Certificate.Signers, Signature: m.Certificate.Signature}))
 	x.emit(BlobCertified{
 		Epoch: b.Certified, BlobID: b.BlobID, End: b.Storage.End, Deletable: b.Deletable, Object: b.ID,

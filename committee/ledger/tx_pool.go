@@ -24,6 +24,7 @@ func (m CreatePool) apply(x *execution) *Error {
 	replaceRecord(x.state, &s, nil)
 	p := Pool{ID: x.newObject(), Owner: x.sender, Start: s.Start, End: s.End, Size: s.Size}
 	x.addPool(p)
+	x.changeHistory(p.ID, func(h *PoolHistory) { h.Maker = x.sender })
 	x.moveDeposit(s.ID, p.ID)
 	x.emit(PoolCreated{Epoch: x.system.Epoch, Pool: p.ID, Owner: p.Owner, Start: p.Start, End: p.End, Size: p.Size})
 	return nil

@@ -39,6 +39,9 @@ func (x *txExecution) applyMessage(m ledger.Message) ledger.Code {
 		return firstRefusal(refuseUnless(m.Amount > 0, ledger.CodeBadSize), x.chargeSender(m.Amount))
 	case ledger.EndEpoch:
 		x.cut = m.Epoch
+	case ledger.GuardPool:
+		_, c := x.ownPool(m.Pool)
+		return c
 	case ledger.FulfillOrder:
 		x.order, x.placed = &m.Order, m.First
 		return refuseUnless(x.height <= m.Order.Expiry, ledger.CodeOrderExpired)

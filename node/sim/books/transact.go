@@ -28,6 +28,7 @@ var unjudged = []ledger.Code{
 	ledger.CodeBadBlobID, ledger.CodeBadEncoding, ledger.CodeBadCertificate, ledger.CodeNoQuorum, ledger.CodeWrongEpoch, ledger.CodeBadPersistence,
 	ledger.CodeOverflow, ledger.CodeBadText, ledger.CodeBadRate, ledger.CodeBadPossession, ledger.CodeBadAttribute, ledger.CodeNoAttribute,
 	ledger.CodeKeyTaken, ledger.CodeNotMember, ledger.CodeReported, ledger.CodeBadShards, ledger.CodeBadVote, ledger.CodeBadTranscript,
+	ledger.CodePoolChanged,
 }
 
 // executeTx carries out a transaction and compares the outcome with the ledger's result.
