@@ -195,6 +195,9 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
+// Chain returns the ledger that the client reads and sends to.
+func (c *Client) Chain() ledgerrpc.Ledger { return c.ledger }
+
 // Flush waits until no upload is running, including uploads of other calls of Store, or until ctx
 // ends.
 func (c *Client) Flush(ctx context.Context) error { return c.tails.wait(ctx) }

@@ -36,6 +36,8 @@ type Item struct {
 type ItemOptions struct {
 	// Attributes are put on the blob object, besides the Attributes of StoreOptions.
 	Attributes []ledger.Attribute
+	// Guard replaces the Guard of StoreOptions, unless it is nil.
+	Guard func(ctx context.Context) ([]ledger.Message, error)
 }
 
 // Outcome is the result of storing one of many blobs. Either Result or Err is set.
@@ -187,6 +189,9 @@ func (c *Client) encodeItem(ctx context.Context, net *Network, item Item, opt St
 	}
 	if item.More != nil {
 		opt.Attributes = slices.Concat(opt.Attributes, item.More.Attributes)
+	}
+	if item.More != nil && item.More.Guard != nil {
+		opt.Guard = item.More.Guard
 	}
 	s, err := c.beginStore(ctx, net, &opt)
 	if err != nil {

@@ -58,6 +58,7 @@ type storePlan struct {
 	operation Operation
 	object    ledger.Blob // the existing object; without an ID: the object to register
 	register  []ledger.Message
+	guard     []ledger.Message // see StoreOptions.Guard
 	changes   objectChanges    // to the object, once it is certified
 	resumed   bool             // an earlier attempt at the request has made the object
 	signed    committee.Weight // weight of the signers of a resumed object's certificate
@@ -351,7 +352,7 @@ func (p *storePlan) missingChanges(r ledger.Reader, b ledger.Blob) (c objectChan
 	if q.sendsToOther() {
 		c.sendTo = q.SendTo
 	}
-	if len(q.Attributes) == 0 {
+	if len(q.Attributes) == 0 || q.KeepAttributes && b.Certified != 0 {
 		return c, nil
 	}
 	var have []ledger.Attribute

@@ -75,7 +75,7 @@ func (p *storePlan) feeOf(messages []ledger.Message) uint64 {
 
 // certificationMessages returns the messages that certify the object and make the changes.
 func (p *storePlan) certificationMessages(object ledger.Ref, cert committee.Certificate) []ledger.Message {
-	return append([]ledger.Message{ledger.CertifyBlob{Blob: object, Certificate: cert}}, p.changes.messages(object)...)
+	return slices.Concat(p.guard, []ledger.Message{ledger.CertifyBlob{Blob: object, Certificate: cert}}, p.changes.messages(object))
 }
 
 // blankCertificate returns a certificate of the size that the object's certificate will have.

@@ -39,8 +39,15 @@ type StoreOptions struct {
 	// Pool. If one of them is a [ledger.CreatePool], the blob goes into the new pool, which lasts for Epochs; Pool must
 	// then be zero. With [Client.StoreMany], all blobs must fit into one transaction. Cost does not include their price.
 	Before []ledger.Message
+	// Guard returns messages that the transaction which certifies the blob carries out just before, such as a
+	// [ledger.GuardPool]. They must make no objects. Guard is called before anything is paid, and again after the ledger
+	// has refused them with CodePoolChanged. Its error ends the storing. It is not called for a blob that is certified
+	// already. nil: none.
+	Guard func(ctx context.Context) ([]ledger.Message, error)
 	// Attributes are put on the blob object, at most [ledger.MaxAttributes].
 	Attributes []ledger.Attribute
+	// KeepAttributes leaves the attributes of an object alone that is certified already.
+	KeepAttributes bool
 	// Share lets anybody pay for more epochs of the blob. The blob must not be deletable, in a
 	// pool, or sent to another account.
 	Share bool
@@ -248,26 +255,12 @@ func (s *storeRun) storeEncoded(ctx context.Context) error {
 }
 
 // readObject reads a blob object that a transaction of ours has made or changed.
-func (c *Client) readObject(ctx context.Context, id committee.ObjectID) (ledger.Blob, error) {
-	list, err := c.readObjects(ctx, []committee.ObjectID{id})
-	if err != nil {
-		return ledger.Blob{}, err
-	}
-	return list[0], nil
-}
-
-// readObjects reads several blob objects.
-func (c *Client) readObjects(ctx context.Context, ids []committee.ObjectID) (list []ledger.Blob, err error) {
-	err = ledgerrpc.ViewAhead(ctx, c.ledger, ledger.BlobWants(ids...), func(r ledger.Reader, _ uint64) error {
-		list = nil
-		for _, id := range ids {
-			b, err := ledger.ReadBlob(r, id)
-			if err != nil {
-				return fmt.Errorf("blob object %v: %w", id, err)
-			}
-			list = append(list, b)
+func (c *Client) readObject(ctx context.Context, id committee.ObjectID) (b ledger.Blob, err error) {
+	err = ledgerrpc.ViewAhead(ctx, c.ledger, ledger.BlobWants(id), func(r ledger.Reader, _ uint64) (err error) {
+		if b, err = ledger.ReadBlob(r, id); err != nil {
+			return fmt.Errorf("blob object %v: %w", id, err)
 		}
 		return nil
 	})
-	return list, markUnavailable(err)
+	return b, markUnavailable(err)
 }

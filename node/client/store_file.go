@@ -24,6 +24,8 @@ type FileOptions struct {
 	PartSize int64
 	// NoSplit refuses a file that is larger than the largest blob.
 	NoSplit bool
+	// PartGuard is the Guard of each part. The Guard of StoreOptions is for the blob that has the file's ID.
+	PartGuard func(ctx context.Context) ([]ledger.Message, error)
 }
 
 // FileResult is the result of storing a file.
@@ -236,6 +238,7 @@ func (s *fileSplitter) countParts(size uint64) (int, error) {
 func (s *fileSplitter) storePart(ctx context.Context, r io.Reader, n int64, i, parts int) error {
 	opt := s.opt.optionsForPart(i, parts)
 	opt.Attributes, opt.earlier = nil, &s.earlier // attributes are for the file
+	opt.Guard = s.opt.PartGuard
 	if 2*s.m.PartSize > uint64(s.room) {
 		return s.storeLargePart(ctx, r, n, opt)
 	}

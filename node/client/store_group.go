@@ -267,14 +267,13 @@ func (g storeGroup) filterByError(ok func(err error) bool) (some storeGroup) {
 func (g storeGroup) sendCertificates(ctx context.Context) {
 	var messages []ledger.Message
 	var in storeGroup
-	var ids []committee.ObjectID
 	for _, s := range g {
 		more := s.plan.certificationMessages(ledger.Object(s.object.ID), s.cert)
 		if len(messages)+len(more) > ledger.MaxMessages {
 			s.err = errAlone
 			continue
 		}
-		messages, in, ids = append(messages, more...), append(in, s), append(ids, s.object.ID)
+		messages, in = append(messages, more...), append(in, s)
 	}
 	if len(in) == 0 {
 		return
@@ -289,7 +288,7 @@ func (g storeGroup) sendCertificates(ctx context.Context) {
 	err := tracing.Do(ctx, string(StepCertify), func(ctx context.Context) error {
 		return in[0].whileRoom(ctx, func(ctx context.Context) (err error) {
 			if sent, err = in[0].client.wallet.Send(ctx, messages...); err == nil {
-				blobs, err = in[0].client.readObjects(ctx, ids)
+				blobs, err = in.readCertified(ctx, sent)
 			}
 			return err
 		})
@@ -304,6 +303,40 @@ func (g storeGroup) sendCertificates(ctx context.Context) {
 		}
 		s.settleCertification(blobs[i])
 	}
+}
+
+// readCertified reads the objects that a transaction has certified. Another process may have deleted
+// one since. It was stored all the same, so the result has it as the transaction left it.
+func (g storeGroup) readCertified(ctx context.Context, sent ledgerrpc.Sent) (blobs []ledger.Blob, err error) {
+	ids := make([]committee.ObjectID, len(g))
+	for i, s := range g {
+		ids[i] = s.object.ID
+	}
+	err = ledgerrpc.ViewAhead(ctx, g[0].client.ledger, ledger.BlobWants(ids...), func(r ledger.Reader, height uint64) error {
+		blobs = nil
+		for _, s := range g {
+			b, err := ledger.ReadBlob(r, s.object.ID)
+			if refusedWith(err, ledger.CodeNotFound) && height >= sent.Height {
+				b, err = s.certifiedAt(sent.Height), nil
+			}
+			if err != nil {
+				return fmt.Errorf("blob object %v: %w", s.object.ID, err)
+			}
+			blobs = append(blobs, b)
+		}
+		return nil
+	})
+	return blobs, markUnavailable(err)
+}
+
+// certifiedAt returns the object as the plan has left it at a height.
+func (s *storeRun) certifiedAt(height uint64) ledger.Blob {
+	b := s.object
+	b.Owner, b.Certified, b.Point.Height, b.Deposit = s.client.wallet.Address(), s.net.System.Epoch, height, 0
+	if pairs, err := ledger.ChangeAttributes(nil, ledger.SetAttributes{Set: s.plan.changes.attributes}); err == nil {
+		b.Attributes = ledger.AttributesHash(pairs)
+	}
+	return b
 }
 
 // settleCertification records a certified object and adds what its certification has cost.

@@ -178,9 +178,7 @@ func (g storeGroup) orderMessages(order *blobOrder, certificate func(s *storeRun
 // fulfillOrder registers and certifies the blobs with one transaction, and adds the costs.
 func (g storeGroup) fulfillOrder(ctx context.Context, order *blobOrder) {
 	messages, made := g.orderMessages(order, func(s *storeRun) committee.Certificate { return s.cert })
-	var ids []committee.ObjectID
 	for _, s := range g {
-		ids = append(ids, s.object.ID)
 		s.opt.Progress(Progress{Step: StepCertify})
 	}
 	if len(g) == 1 {
@@ -207,7 +205,7 @@ func (g storeGroup) fulfillOrder(ctx context.Context, order *blobOrder) {
 	}
 	var unread error
 	if err == nil {
-		blobs, unread = g[0].client.readObjects(ctx, ids)
+		blobs, unread = g.readCertified(ctx, sent)
 	}
 	fees := divideEvenly(sent.Fee, len(g))
 	for i, s := range g {

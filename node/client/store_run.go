@@ -137,12 +137,21 @@ func (s *storeRun) planFromLedger(ctx context.Context) error {
 			plan.balance = account.Balance
 			s.plan, s.net = plan, plan.net
 			c.addCommitteeAddrs(s.net)
-			return nil
+			return s.askGuard(ctx)
 		}
 		if err := sleep(ctx, noncePause); err != nil {
 			return err
 		}
 	}
+}
+
+// askGuard adds the messages of StoreOptions.Guard to a plan that certifies the blob.
+func (s *storeRun) askGuard(ctx context.Context) (err error) {
+	certifies := s.plan.action == registerObject || s.plan.action == certifyObject
+	if certifies && s.opt.Guard != nil {
+		s.plan.guard, err = s.opt.Guard(ctx)
+	}
+	return err
 }
 
 // keysToRead returns what planFromLedger is about to read.
@@ -319,7 +328,7 @@ func (s *storeRun) shouldReplan(ctx context.Context, err error) (bool, error) {
 	switch {
 	case errors.Is(err, errOutrun), errors.Is(err, ledgerrpc.ErrLost), refusedWith(err, ledger.CodeAlreadyCertified):
 		return true, nil
-	case refusedWith(err, ledger.CodeOrderExpired), refusedWith(err, ledger.CodeOrderUsed):
+	case refusedWith(err, ledger.CodeOrderExpired), refusedWith(err, ledger.CodeOrderUsed), refusedWith(err, ledger.CodePoolChanged):
 		return true, nil
 	case refusedWith(err, ledger.CodeNotFound): // the peer was behind the quorum, or the idle storage is used by now
 		return s.plan.action == registerObject && (!s.object.ID.IsZero() || s.plan.operation == ReusedStorage && s.opt.Storage.IsZero()), nil
