@@ -38,5 +38,7 @@ func (a *Anchors) keepAnchor(pool committee.ObjectID, m *poolBlob) {
 	if a.known == nil || len(a.known) >= maxAnchors {
 		a.known = map[committee.ObjectID]poolBlob{}
 	}
-	a.known[pool] = *m
+	kept := *m
+	kept.cached = false
+	a.known[pool] = kept
 }

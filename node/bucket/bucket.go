@@ -1,7 +1,6 @@
 package bucket
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,8 +8,10 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"time"
 
 	"filippo.io/age"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/committee/ledger"
@@ -39,6 +40,13 @@ type Config struct {
 	Anchors *Anchors
 	// Writing is called whenever files of a bucket are about to change. It must not block, and may be nil.
 	Writing func(*Bucket)
+	// Warn is called with what the user should know about a bucket that is written to, such as that most of its room is
+	// earlier versions. nil: the Logger gets it.
+	Warn func(text string)
+	// CheckpointEvery is after how many blobs a writer adds a checkpoint. 0: 128, and more if the bucket is large.
+	CheckpointEvery int
+
+	background *backgroundWork // nil: a call that writes also tidies, before it returns
 }
 
 // ErrTooLarge says that another account's bucket has more files than Config.MaxIndex allows.
@@ -53,29 +61,38 @@ type Bucket struct {
 	cache    string              // the path of the cache file
 	ctx      context.Context     //nolint:containedctx // for the methods of fs.FS, which have none; it does not end
 
-	// writing is read-locked while files change, and locked while the anchor changes or blobs are deleted.
-	writing sync.RWMutex
-	buying  sync.Mutex // held while a call buys room
+	writing sync.RWMutex // read-locked while files change, and locked while blobs are deleted without a guard
+	buying  sync.Mutex   // held while a call buys room
+	tidying tidyState
+
+	// reading is held while the bucket is brought up to date. It guards the two fields below.
+	reading      *semaphore.Weighted
+	members      map[committee.ObjectID]*poolBlob // the blobs whose objects are known
+	cacheIsWhole bool
 
 	// mu guards the fields below.
-	mu      sync.Mutex
-	busy    map[string]bool // paths that are being changed
-	freed   chan struct{}   // closed when a call releases some of them; nil: nobody waits
-	taken   uint64          // encoded bytes of room that running changes need
-	pool    ledger.Pool
-	about   *bucketDescription
-	anchor  *poolBlob
-	members map[committee.ObjectID]*poolBlob
-	tree    *tree.Tree // nil: not known yet
-	stale   bool       // members has changed since tree was built
+	mu sync.Mutex
+	bucketState
+	stored     []*poolBlob     // blobs that were just stored, so that nobody needs to fetch them
+	busy       map[string]bool // paths that are being changed
+	freed      chan struct{}   // closed when a call releases some of them; nil: nobody waits
+	taken      uint64          // encoded bytes of room that running changes need
+	noIdleRoom bool            // the account has no storage that cleaning took from the pool
+	contested  bool
+	warned     map[string]time.Time // when a warning was last given, by its format
 }
 
 // List returns the buckets of an account that the session's account may read, ordered by name. If two have the same
-// name, the one with the older anchor comes first.
+// name, a signed one comes first, and then the one with the older anchor. See also [ListHandedOver].
 func List(ctx context.Context, s *client.Session, cfg Config) ([]*Bucket, error) {
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
+	all, err := listBuckets(ctx, s, cfg, readOwnAnchor)
+	all = slices.DeleteFunc(all, func(b *Bucket) bool { return b.standing() == HandedOver })
+	sortByName(all)
+	return all, err
+}
+
+// listBuckets reads the anchors of an account's pools.
+func listBuckets(ctx context.Context, s *client.Session, cfg Config, depth readDepth) ([]*Bucket, error) {
 	var identity *age.X25519Identity
 	if s.Wallet != nil {
 		var err error
@@ -100,20 +117,17 @@ func List(ctx context.Context, s *client.Session, cfg Config) ([]*Bucket, error)
 	var found []*Bucket
 	for _, id := range pools {
 		b := newBucket(ctx, s, net.Params.ChainID, id, identity, cfg)
-		err := b.readPool(ctx)
+		err := b.read(ctx, depth)
 		switch {
 		case err == nil:
 			found = append(found, b)
-		case errors.Is(err, errNoAnchor):
-		case isUnreadable(err):
-			cfg.Logger.InfoContext(ctx, "left out a pool that is no bucket for this account", "pool", id, "err", err)
+		case errors.Is(err, errNoAnchor), errors.Is(err, ErrHandedOver):
+		case isUnreadable(err), depth == readAnyAnchor && ctx.Err() == nil: // a stranger's pool must not spoil the list
+			b.cfg.Logger.InfoContext(ctx, "left out a pool that is no bucket for this account", "pool", id, "err", err)
 		default:
 			return nil, err
 		}
 	}
-	slices.SortStableFunc(found, func(a, b *Bucket) int {
-		return cmp.Or(cmp.Compare(a.Name(), b.Name()), cmp.Compare(a.anchor.height, b.anchor.height))
-	})
 	return found, nil
 }
 
@@ -138,7 +152,7 @@ func Open(ctx context.Context, s *client.Session, name string, cfg Config) (*Buc
 }
 
 func ownedPools(ctx context.Context, s *client.Session, owner ledger.Address) (ids []committee.ObjectID, err error) {
-	err = s.Ledger.View(ctx, func(r ledger.Reader, _ uint64) error {
+	err = s.Chain().View(ctx, func(r ledger.Reader, _ uint64) error {
 		ids = nil
 		ledger.AscendOwned(r, owner, ledger.KindPool, committee.ObjectID{}, func(kind ledger.ObjectKind, id committee.ObjectID) bool {
 			if kind == ledger.KindPool {
@@ -166,13 +180,7 @@ func (b *Bucket) Owner() ledger.Address { return b.Pool().Owner }
 
 // Own reports whether the bucket belongs to the session's account. Only the owner can change a bucket.
 func (b *Bucket) Own() bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.ownLocked()
-}
-
-func (b *Bucket) ownLocked() bool {
-	return b.session.Wallet != nil && b.session.Wallet.Address() == b.pool.Owner
+	return b.session.Wallet != nil && b.session.Wallet.Address() == b.Owner()
 }
 
 // Session returns the session through which the bucket is read and written.

@@ -185,6 +185,11 @@ func (n network) tryBucket(t *testing.T, public bool) {
 		}
 	}
 	check(b)
+	priced, err := bucket.Create(ctx, owner, "priced", bucket.CreateOptions{Public: public, Epochs: 3}, cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.tryCosts(t, priced)
 
 	// Storing the same files again costs nothing.
 	if r, err := b.Put(ctx, uploads, nil); err != nil || r.Cost != 0 || r.Same != len(uploads) {
@@ -231,7 +236,6 @@ func (n network) tryBucket(t *testing.T, public bool) {
 	n.tryNonsense(t, b, cfg)
 	check(b)
 	n.trySharing(t, b, check)
-	n.tryCosts(t, b)
 	n.tryResuming(t, b)
 	n.tryTwoMachines(t, key)
 }

@@ -2,7 +2,9 @@ package bucket
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -15,7 +17,7 @@ import (
 func BenchmarkOpenCached(b *testing.B) {
 	const files, each = 100_000, 67
 	path := filepath.Join(b.TempDir(), "cache")
-	members := map[committee.ObjectID]*poolBlob{}
+	var members []*poolBlob
 	for i := 0; i < files; i += each {
 		var entries []tree.Entry
 		for k := i; k < min(i+each, files); k++ {
@@ -24,22 +26,23 @@ func BenchmarkOpenCached(b *testing.B) {
 				Hash: [32]byte{byte(k), byte(k >> 8), byte(k >> 16)}, Content: tree.Location{Patch: fmt.Sprint(k - i + 1)},
 			})
 		}
-		data, err := newChanges(uint64(i), entries).AppendBinary(nil)
+		data, err := (&tree.Changes{Sequence: uint64(i), Entries: entries}).AppendBinary(nil)
 		if err != nil {
 			b.Fatal(err)
 		}
 		id := committee.ObjectID{byte(i), byte(i >> 8), byte(i >> 16)}
-		members[id] = &poolBlob{blob: shard.BlobID(id), object: id, height: uint64(i), role: roleChanges, data: data, plain: true}
+		members = append(members, &poolBlob{blob: shard.BlobID(id), object: id, height: uint64(i), role: roleChanges, data: data, plain: true})
 	}
 	saveCache(path, members)
 	about := &bucketDescription{name: "photos"}
 	for b.Loop() {
-		known := loadCache(path)
+		known, _ := loadCache(path)
 		if len(known) != len(members) {
 			b.Fatalf("got %d members, want %d", len(known), len(members))
 		}
-		x := &Bucket{members: known, about: about}
-		if t, _ := x.buildLocked(b.Context()); t.Len() != files {
+		r := bucketRead{now: bucketState{about: about}}
+		records, err := r.decodeRecords(b.Context(), slices.Collect(maps.Values(known)))
+		if t := tree.New(records); err != nil || t.Len() != files {
 			b.Fatalf("got %d files, want %d", t.Len(), files)
 		}
 	}

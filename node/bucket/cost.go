@@ -10,7 +10,8 @@ import (
 )
 
 // Cost returns what [Bucket.Put] would do with the files and what it would cost, without storing anything. The real
-// cost may be lower if nodes hold unequal numbers of shards, because more money comes back then.
+// cost may be lower if nodes hold unequal numbers of shards, because more money comes back then, or if the
+// bucket takes back room that cleaning has freed.
 func (b *Bucket) Cost(ctx context.Context, uploads []Upload) (*Result, error) {
 	if err := checkUploads(uploads); err != nil {
 		return nil, err
@@ -18,15 +19,24 @@ func (b *Bucket) Cost(ctx context.Context, uploads []Upload) (*Result, error) {
 	if err := hashUploads(ctx, uploads); err != nil {
 		return nil, err
 	}
-	contents, loose, result := b.sortUploads(uploads)
-	if result.Files == 0 {
-		return result, nil
-	}
-	w, err := b.newWriting(ctx)
+	now, err := b.refreshToChange(ctx)
 	if err != nil {
 		return nil, err
 	}
-	large, groups, err := w.groupContents(contents, loose)
+	plan, err := b.planChange(ctx, &now, uploads)
+	if err != nil {
+		return nil, err
+	}
+	result := &plan.result
+	if result.Files == 0 {
+		return result, nil
+	}
+	w, err := b.newWrite(ctx, now)
+	if err != nil {
+		return nil, err
+	}
+	w.conditions = plan.conditions
+	large, groups, err := w.groupContents(plan.contents, plan.loose)
 	if err != nil {
 		return nil, err
 	}
@@ -67,16 +77,15 @@ func (b *Bucket) costOfRoom(ctx context.Context, need uint64) (uint64, error) {
 // costOfFile returns the cost of storing a large file. It uses random bytes of the same size, which are certainly not
 // stored yet.
 func (w *bucketWrite) costOfFile(ctx context.Context, c *pendingContent) (uint64, error) {
-	size, err := w.about.encryptedSize(c.size)
+	size := w.storedSize(c.size)
+	changes, attributes, err := w.describeFile(c, false)
 	if err != nil {
 		return 0, err
 	}
-	_, attributes, err := w.describeFile(c)
-	if err != nil {
-		return 0, err
-	}
-	opt := client.FileOptions{StoreOptions: w.storeOptions(roleFile, attributes...)}
-	opt.PoolGrows = true
+	g := w.guardChanges(changes.Changes)
+	g.inParts = uint64(size) > w.params.MaxBlobSize()
+	opt := w.fileOptions(g, attributes...)
+	opt.PoolGrows, opt.Admit = true, nil
 	cost, err := w.bucket.session.CostFile(ctx, io.LimitReader(rand.Reader, size), size, opt)
 	return totalPaid(cost), err
 }
@@ -85,13 +94,18 @@ func (w *bucketWrite) costOfFile(ctx context.Context, c *pendingContent) (uint64
 func (w *bucketWrite) costOfQuilts(ctx context.Context, groups []quiltBatch) (sum uint64, err error) {
 	quilts := func(yield func(client.Item) bool) {
 		for _, g := range groups {
-			q, _, fault := w.buildQuilt(g, false)
-			if err = fault; err != nil || !yield(client.Item{Content: io.LimitReader(rand.Reader, q.Size()), Size: q.Size()}) {
+			var q *builtQuilt
+			if q, err = w.buildQuilt(g, false); err != nil {
+				return
+			}
+			item := w.itemOf(q)
+			item.Content = io.LimitReader(rand.Reader, item.Size)
+			if !yield(item) {
 				return
 			}
 		}
 	}
-	for cost, fault := range w.bucket.session.CostMany(ctx, quilts, w.quiltOptions()) {
+	for cost, fault := range w.bucket.session.CostMany(ctx, quilts, w.storeOptions()) {
 		if fault != nil {
 			return 0, fault
 		}

@@ -5,36 +5,40 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"filippo.io/age"
 
 	"github.com/floe-storage/floe/committee"
+	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/node/keyclient"
 )
 
-// bucketDescription is the content of a bucket's anchor: the bucket's name, its readers and its keys. Its text is an
-// age identity file, so any age program can use it:
-//
-//	# floe bucket 1
-//	# name: photos
-//	# reader: age1…             for each reader besides the owner
-//	# policy: 0x…               the policy whose readers can open the bucket, if it has one
-//	# keys: …                   then the keys are here, as an age file in base64, for the owner and the readers above
-//	AGE-SECRET-KEY-1…           the newest key first; a public bucket has none
-//
-// The anchor of a private bucket is this text encrypted for the owner and the readers.
+// bucketDescription is the content of a bucket's anchor: the bucket's name, its readers, its keys and its settings. The
+// anchor of a public bucket is its text. A private bucket has the text encrypted for the owner and the readers.
 type bucketDescription struct {
-	name    string
-	readers []string // age recipients
-	keys    []*age.X25519Identity
-	policy  *bucketPolicy // nil: none; otherwise its readers see the description, but not the keys
+	format    int
+	isNewer   bool // the format is a later one, and only the name is understood
+	name      string
+	readers   []string // age recipients
+	keys      []*age.X25519Identity
+	policy    *bucketPolicy // nil: none; otherwise its readers see the description, but not the keys
+	retention time.Duration
+	settings  []string // lines that this program does not know
+
+	recipient string
+	pool      committee.ObjectID
+	height    uint64
+	signature string
+	signer    ledger.Address // zero unless the signature is right
+	signerKey [32]byte
 }
 
 const (
-	descriptionTitle = "# floe bucket 1"
-	maxDescription   = 64 << 10 // bytes of an anchor
-	maxReaders       = 200
-	maxKeys          = 100
+	maxDescription = 1 << 20 // bytes of an anchor
+	maxReaders     = 200
+	// maxUnsignedKeys is how many keys programs accept that know only format 1.
+	maxUnsignedKeys = 100
 )
 
 // errNotBucket says that a blob is not the anchor of a bucket, or has a format that this program does not know.
@@ -42,51 +46,8 @@ var errNotBucket = errors.New("bucket: the anchor cannot be read")
 
 func (d *bucketDescription) isPublic() bool { return len(d.keys) == 0 && d.policy == nil }
 
-func (d *bucketDescription) formatText() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n# name: %s\n", descriptionTitle, d.name)
-	for _, r := range d.readers {
-		fmt.Fprintf(&b, "# reader: %s\n", r)
-	}
-	if d.policy != nil {
-		fmt.Fprintf(&b, "%s%v\n", policyLine, d.policy.id)
-	}
-	for _, k := range d.keys {
-		fmt.Fprintln(&b, k)
-	}
-	return b.String()
-}
-
-func parseDescription(text string) (*bucketDescription, error) {
-	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
-	if lines[0] != descriptionTitle {
-		return nil, fmt.Errorf("%w: it begins with %.40q", errNotBucket, lines[0])
-	}
-	d := &bucketDescription{}
-	for _, line := range lines[1:] {
-		if name, ok := strings.CutPrefix(line, "# name: "); ok {
-			d.name = name
-		} else if reader, ok := strings.CutPrefix(line, "# reader: "); ok {
-			if _, err := parseRecipient(reader); err != nil {
-				return nil, fmt.Errorf("%w: %w", errNotBucket, err)
-			}
-			d.readers = append(d.readers, reader)
-		} else if !strings.HasPrefix(line, "#") {
-			key, err := age.ParseX25519Identity(line)
-			if err != nil {
-				return nil, fmt.Errorf("%w: a line is neither a comment nor a key", errNotBucket)
-			}
-			d.keys = append(d.keys, key)
-		}
-	}
-	if err := CheckName(d.name); err != nil {
-		return nil, fmt.Errorf("%w: %w", errNotBucket, err)
-	}
-	if len(d.readers) > maxReaders || len(d.keys) > maxKeys {
-		return nil, fmt.Errorf("%w: it has too many readers or keys", errNotBucket)
-	}
-	return d, nil
-}
+// isSigned reports whether the description has a format with a signature, whoever's that is.
+func (d *bucketDescription) isSigned() bool { return d.format >= signedFormat }
 
 // encodeAnchor returns the content of the anchor's blob.
 func (d *bucketDescription) encodeAnchor(owner age.Recipient) ([]byte, error) {
@@ -119,9 +80,12 @@ var errNotShared = errors.New("bucket: it is not shared with this account")
 // readAnchor decodes the content of an anchor's blob. Without an identity it can read only public buckets. find returns a
 // policy for the reader.
 func readAnchor(b []byte, identity *age.X25519Identity, find func(committee.ObjectID) *bucketPolicy) (*bucketDescription, error) {
-	if strings.HasPrefix(string(b), descriptionTitle) {
+	if len(b) > maxDescription {
+		return nil, fmt.Errorf("%w: it has %d bytes, at most %d are possible", errNotBucket, len(b), maxDescription)
+	}
+	if strings.HasPrefix(string(b), titleLine) {
 		d, err := parseDescription(string(b))
-		if err == nil && !d.isPublic() {
+		if err == nil && (!d.isPublic() || d.recipient != "") {
 			return nil, fmt.Errorf("%w: it has keys that are not encrypted", errNotBucket)
 		}
 		return d, err
@@ -145,13 +109,19 @@ func readAnchor(b []byte, identity *age.X25519Identity, find func(committee.Obje
 		return nil, fmt.Errorf("%w: %w", errNotBucket, err)
 	}
 	d, err := parseDescription(string(text))
-	if err == nil {
-		err = d.readPolicyLines(string(text), identity, find)
+	if err != nil || d.isNewer {
+		return d, err
 	}
-	if err == nil && d.isPublic() {
+	if err := d.readPolicyLines(string(text), identity, find); err != nil {
+		return nil, err
+	}
+	if d.isPublic() {
 		return nil, fmt.Errorf("%w: it is encrypted and has no key", errNotBucket)
 	}
-	return d, err
+	if len(d.keys) > 0 && d.newestRecipient() != d.recipient {
+		d.signer = ledger.Address{} // the signature is not for this key
+	}
+	return d, nil
 }
 
 // identities returns the keys that decrypt the contents of a bucket.
@@ -166,20 +136,12 @@ func (d *bucketDescription) identities() []age.Identity {
 	return all
 }
 
-// encryptedSize returns how many bytes the network stores for n bytes of content.
-func (d *bucketDescription) encryptedSize(n int64) (int64, error) {
+// decrypt returns the content of an age file, or the same bytes if the bucket is public.
+func (d *bucketDescription) decrypt(data []byte) ([]byte, error) {
 	if d.isPublic() {
-		return n, nil
+		return data, nil
 	}
-	sample, err := age.GenerateX25519Identity() // all take the same room
-	if err != nil {
-		return 0, err
-	}
-	recipients := []age.Recipient{sample.Recipient()}
-	if d.policy != nil {
-		recipients = append(recipients, d.policy.sizeRecipient())
-	}
-	return encryptedSize(n, recipients...)
+	return decrypt(data, d.identities()...)
 }
 
 // withReader returns a copy of the description with one more reader.
@@ -190,7 +152,7 @@ func (d *bucketDescription) withReader(reader string) (*bucketDescription, error
 	if slices.Contains(d.readers, reader) {
 		return d, nil
 	}
-	if len(d.readers) == maxReaders {
+	if len(d.readers) >= maxReaders {
 		return nil, fmt.Errorf("a bucket has at most %d readers", maxReaders)
 	}
 	next := *d
@@ -203,6 +165,9 @@ func (d *bucketDescription) withReader(reader string) (*bucketDescription, error
 func (d *bucketDescription) withoutReader(reader string) (*bucketDescription, error) {
 	if !slices.Contains(d.readers, reader) {
 		return nil, fmt.Errorf("%s is not a reader of bucket %s", reader, d.name)
+	}
+	if !d.isSigned() && len(d.keys) >= maxUnsignedKeys {
+		return nil, fmt.Errorf("bucket %s has %d keys, and can have no more: %w", d.name, len(d.keys), ErrUnsigned)
 	}
 	key, err := age.GenerateX25519Identity()
 	if err != nil {

@@ -2,7 +2,10 @@ package bucket
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/floe-storage/floe/committee"
@@ -20,8 +23,11 @@ const (
 func (b *Bucket) Destroy(ctx context.Context) error {
 	b.writing.Lock()
 	defer b.writing.Unlock()
+	if err := b.requireUncontested(ctx); err != nil {
+		return err
+	}
 	for {
-		_, blobs, err := listPool(ctx, b.session.Ledger, b.Pool().ID)
+		_, blobs, err := listPool(ctx, b.session.Chain(), b.Pool().ID)
 		if err != nil {
 			return err
 		}
@@ -33,14 +39,13 @@ func (b *Bucket) Destroy(ctx context.Context) error {
 
 // deleteBlobs deletes some blobs of the bucket. If these are all, it also deletes the pool and returns true. The ledger
 // refuses that as a whole if the pool has got another blob meanwhile; then the result is false.
-func (b *Bucket) deleteBlobs(ctx context.Context, blobs map[committee.ObjectID]shard.BlobID) (done bool, err error) {
-	b.mu.Lock()
-	anchor := b.anchor.object
-	b.mu.Unlock()
+func (b *Bucket) deleteBlobs(ctx context.Context, blobs map[committee.ObjectID]shard.BlobID, guard ...ledger.Message) (done bool, err error) {
+	now := b.snapshot()
 	last := len(blobs) <= deletionsAtOnce
-	var messages []ledger.Message
-	for object := range blobs { // the anchor goes last: without it, nobody would find the rest
-		if len(messages) < deletionsAtOnce && (object != anchor || last) {
+	messages := guard
+	for object := range blobs { // the anchor and the checkpoint go last: without them, nobody would find the rest
+		isRoot := object == now.anchor.object || object == now.checkpoint.object
+		if len(messages) < len(guard)+deletionsAtOnce && (!isRoot || last) {
 			messages = append(messages, ledger.DeleteBlob{Blob: ledger.Object(object)})
 		}
 	}
@@ -56,7 +61,7 @@ func (b *Bucket) deleteBlobs(ctx context.Context, blobs map[committee.ObjectID]s
 	}
 	if last {
 		b.forgetEnd()
-		err = removeCache(b.cache)
+		err = errors.Join(removeCache(b.cache), removeCache(b.checkpointCache()))
 	}
 	return last, err
 }
@@ -66,18 +71,27 @@ func (b *Bucket) deleteBlobs(ctx context.Context, blobs map[committee.ObjectID]s
 func (b *Bucket) DestroyEmpty(ctx context.Context) error {
 	b.writing.Lock()
 	defer b.writing.Unlock()
-	for began := time.Now(); ; {
-		_, blobs, err := listPool(ctx, b.session.Ledger, b.Pool().ID)
+	if err := b.requireUncontested(ctx); err != nil {
+		return err
+	}
+	for began, isCleaned := time.Now(), false; ; {
+		_, blobs, err := listPool(ctx, b.session.Chain(), b.Pool().ID)
+		if err != nil {
+			return err
+		}
+		objects, err := readPoolBlobs(ctx, b.session.Chain(), slices.Collect(maps.Keys(blobs)))
 		if err != nil {
 			return err
 		}
 		if err := b.Refresh(ctx); err != nil {
 			return err
 		}
-		if b.Tree().Len() > 0 {
+		now := b.snapshot()
+		if now.tree.Len() > 0 {
 			return fmt.Errorf("bucket %s: %w", b.Name(), ErrNotEmpty)
 		}
-		if b.isUploading(blobs) && time.Since(began) < uploadWait {
+		isUploading := slices.ContainsFunc(objects, func(o *poolObject) bool { return !o.isCertified() })
+		if isUploading && time.Since(began) < uploadWait {
 			select { // the files of another machine may come with these blobs
 			case <-time.After(uploadPause):
 				continue
@@ -85,20 +99,27 @@ func (b *Bucket) DestroyEmpty(ctx context.Context) error {
 				return ctx.Err()
 			}
 		}
-		if done, err := b.deleteBlobs(ctx, blobs); done || err != nil {
+		if len(blobs) > deletionsAtOnce && now.hasCheckpoints() && !isCleaned {
+			if _, err := b.clean(ctx, cleanPlan{CleanOptions: CleanOptions{Before: time.Now().Add(time.Hour)}}); err != nil {
+				return err
+			}
+			isCleaned = true // so that an interruption brings no removed file back
+			continue
+		}
+		if done, err := b.deleteBlobs(ctx, blobs, now.guardAll()...); done || err != nil && !isStale(err) {
 			return err
 		}
 	}
 }
 
-// isUploading reports whether some blobs of the pool are not certified yet.
-func (b *Bucket) isUploading(blobs map[committee.ObjectID]shard.BlobID) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for id := range blobs {
-		if b.members[id] == nil {
-			return true
-		}
+// guardAll returns the message that refuses a transaction if any file has changed since the state, if the ledger knows one.
+func (s *bucketState) guardAll() []ledger.Message {
+	if !s.logged {
+		return nil
 	}
-	return false
+	guard := ledger.GuardPool{Pool: s.pool.ID, Since: s.height}
+	for mark := range uint16(pathMarks) {
+		guard.Depends.Add(mark)
+	}
+	return []ledger.Message{guard}
 }

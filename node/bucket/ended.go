@@ -71,7 +71,7 @@ func ListEnded(ctx context.Context, s *client.Session, cfg Config) ([]*EndedErro
 		return nil, client.ErrNoAccount
 	}
 	var ended []*EndedError
-	err := s.Ledger.View(ctx, func(r ledger.Reader, _ uint64) (err error) {
+	err := s.Chain().View(ctx, func(r ledger.Reader, _ uint64) (err error) {
 		if ended, err = readRecordedEnds(r, cfg.Owner, identity); err != nil {
 			return err
 		}

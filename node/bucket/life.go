@@ -88,7 +88,7 @@ func perMonth(epoch uint64, p ledger.Params) uint64 {
 func (b *Bucket) Life(ctx context.Context) (l Life, err error) {
 	var params ledger.Params
 	var sys ledger.System
-	err = b.session.Ledger.View(ctx, func(r ledger.Reader, _ uint64) error {
+	err = b.session.Chain().View(ctx, func(r ledger.Reader, _ uint64) error {
 		pool, err := ledger.ReadPool(r, b.Pool().ID)
 		if err != nil {
 			return err

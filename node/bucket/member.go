@@ -6,6 +6,8 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 
@@ -17,6 +19,7 @@ import (
 	"github.com/floe-storage/floe/node/bucket/tree"
 	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/shard"
+	"github.com/floe-storage/floe/shard/manifest"
 	"github.com/floe-storage/floe/shard/quilt"
 )
 
@@ -24,73 +27,91 @@ import (
 type blobRole uint8
 
 const (
-	roleNone    blobRole = iota // the blob has no role that this program knows
-	roleAnchor                  // see bucketDescription
-	roleChanges                 // a quilt with small files and a patch of changes
-	roleFile                    // a large file, with its changes in attributes
+	roleNone       blobRole = iota // the blob has no role that this program knows
+	roleAnchor                     // see bucketDescription
+	roleChanges                    // a quilt with small files and a patch of changes
+	roleFile                       // a large file, with its changes in attributes
+	roleCheckpoint                 // see checkpoint.go
+	roleLink                       // the copy of a small file to which links lead
 	roles
 )
 
 const (
 	roleKey        = "floe"
 	changesPatch   = ".floe/changes"
-	entryKeyPrefix = "floe-" // followed by two digits: a piece of the changes of a large file, in base64
+	entryKeyPrefix = "floe-"         // followed by two digits: a piece of the changes of a large file, in base64
+	contentsKey    = "floe.contents" // how many contents a quilt has; a quilt of format 1 does not say
+	linkKey        = "floe.link"     // which content a copy has: see linkTag
 )
 
-var roleNames = [roles]string{roleAnchor: "bucket", roleChanges: "changes", roleFile: "file"}
+var roleNames = [roles]string{roleAnchor: "bucket", roleChanges: "changes", roleFile: "file", roleCheckpoint: "checkpoint", roleLink: "link"}
 
-// poolBlob is a certified blob in the pool of a bucket.
+func (r blobRole) attribute() ledger.Attribute {
+	return ledger.Attribute{Key: roleKey, Value: roleNames[r]}
+}
+
+// poolBlob is a blob in the pool of a bucket.
 type poolBlob struct {
 	blob    shard.BlobID
 	object  committee.ObjectID
-	height  uint64 // of the block that certified it
+	height  uint64 // of the block that certified it; 0: it is not certified
+	number  uint64 // in the log of the pool
 	encoded uint64 // bytes of storage that it takes
 	role    blobRole
-	// data is the stored anchor, or the changes. Changes from the ledger are encrypted until decryptChangesLocked has
+	// data is the stored anchor, a checkpoint or the changes. Changes from the ledger are encrypted until decodeChanges has
 	// read them. nil: not fetched.
 	data    []byte
 	plain   bool
 	changes *tree.Changes // data in decoded form; nil: not decoded yet
+	cached  bool          // it is in the cache file
 }
 
-// listPool returns the pool and the IDs of its blobs.
-func listPool(ctx context.Context, l ledgerrpc.Ledger, id committee.ObjectID) (pool ledger.Pool, blobs map[committee.ObjectID]shard.BlobID, err error) {
-	err = l.View(ctx, func(r ledger.Reader, _ uint64) error {
-		blobs = map[committee.ObjectID]shard.BlobID{}
-		if pool, err = ledger.ReadPool(r, id); err != nil {
+func (m *poolBlob) hasChanges() bool { return m.role == roleChanges || m.role == roleFile }
+
+// decodeChanges decodes the changes of a blob. It decrypts them first if they are still encrypted.
+func (m *poolBlob) decodeChanges(about *bucketDescription) (err error) {
+	data := m.data
+	if !m.plain {
+		if data, err = about.decrypt(data); err != nil {
 			return err
 		}
-		return ledger.AscendPool(r, id, shard.BlobID{}, func(blob shard.BlobID, object committee.ObjectID) bool {
-			blobs[object] = blob
-			return true
-		})
-	})
-	if err != nil {
-		return pool, nil, fmt.Errorf("pool %v: %w", id, err)
 	}
-	return pool, blobs, nil
+	changes, err := tree.ParseChanges(data)
+	if err != nil {
+		return err
+	}
+	m.data, m.plain, m.changes = data, true, changes
+	return nil
+}
+
+// poolObject is a blob with what else the ledger says about it.
+type poolObject struct {
+	poolBlob
+
+	epoch      committee.Epoch // in which it was certified, or else registered
+	contents   int             // see contentsKey; -1: it does not say
+	link       string          // see linkKey
+	isManifest bool
 }
 
 // objectsAtOnce is how many objects one request reads from the ledger.
 const objectsAtOnce = 256
 
-// readPoolBlobs reads the objects of certified blobs from the ledger. It leaves out blobs that are not certified yet.
-func readPoolBlobs(ctx context.Context, l ledgerrpc.Ledger, ids []committee.ObjectID) ([]poolBlob, error) {
-	var out []poolBlob
-	for len(ids) > 0 {
-		some := ids[:min(len(ids), objectsAtOnce)]
-		ids = ids[len(some):]
+// readPoolBlobs reads objects from the ledger. It leaves out those that are deleted.
+func readPoolBlobs(ctx context.Context, l ledgerrpc.Ledger, ids []committee.ObjectID) ([]*poolObject, error) {
+	var out []*poolObject
+	for some := range slices.Chunk(ids, objectsAtOnce) {
 		wants := ledger.BlobWants(some...)
 		for _, id := range some {
 			wants.Keys = append(wants.Keys, ledger.AttributesKey(id))
 		}
-		var found []poolBlob
+		var found []*poolObject
 		err := ledgerrpc.ViewAhead(ctx, l, wants, func(r ledger.Reader, _ uint64) error {
 			found = nil
 			for _, id := range some {
 				blob, err := ledger.ReadBlob(r, id)
 				if isNotFound(err) {
-					continue // deleted since the pool was listed
+					continue
 				}
 				if err != nil {
 					return err
@@ -99,9 +120,7 @@ func readPoolBlobs(ctx context.Context, l ledgerrpc.Ledger, ids []committee.Obje
 				if err != nil {
 					return err
 				}
-				if blob.Certified != 0 {
-					found = append(found, newPoolBlob(blob, attributes))
-				}
+				found = append(found, newPoolObject(blob, attributes))
 			}
 			return nil
 		})
@@ -113,57 +132,105 @@ func readPoolBlobs(ctx context.Context, l ledgerrpc.Ledger, ids []committee.Obje
 	return out, nil
 }
 
-// newPoolBlob derives the role of a blob from its attributes. Do not trust them: anybody could have written them.
-func newPoolBlob(blob ledger.Blob, attributes []ledger.Attribute) poolBlob {
-	m := poolBlob{blob: blob.BlobID, object: blob.ID, height: blob.Point.Height, encoded: blob.Storage.Size}
+// findObjects returns the objects that a pool has of blobs, certified or not.
+func findObjects(ctx context.Context, l ledgerrpc.Ledger, pool committee.ObjectID, blobs []shard.BlobID) (map[shard.BlobID]*poolObject, error) {
+	var ids []committee.ObjectID
+	for some := range slices.Chunk(blobs, objectsAtOnce) {
+		var wants ledger.Wants
+		for _, id := range some {
+			wants.Keys = append(wants.Keys, ledger.PooledKey(pool, id))
+		}
+		before := len(ids)
+		err := ledgerrpc.ViewAhead(ctx, l, wants, func(r ledger.Reader, _ uint64) error {
+			ids = ids[:before]
+			for _, key := range wants.Keys {
+				if object := r.Get(key); len(object) == len(pool) {
+					ids = append(ids, committee.ObjectID(object))
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, fmt.Errorf("blobs of a bucket: %w", err)
+		}
+	}
+	objects, err := readPoolBlobs(ctx, l, ids)
+	return byBlobID(objects), err
+}
+
+func byBlobID(objects []*poolObject) map[shard.BlobID]*poolObject {
+	found := make(map[shard.BlobID]*poolObject, len(objects))
+	for _, o := range objects {
+		found[o.blob] = o
+	}
+	return found
+}
+
+// isCertified reports whether there is an object, and it is certified.
+func (o *poolObject) isCertified() bool { return o != nil && o.height > 0 }
+
+// newPoolObject derives the role of a blob from its attributes. Do not trust them: anybody could have written them.
+func newPoolObject(blob ledger.Blob, attributes []ledger.Attribute) *poolObject {
+	o := &poolObject{
+		poolBlob: poolBlob{blob: blob.BlobID, object: blob.ID, height: blob.Point.Height, encoded: blob.Storage.Size},
+		epoch:    max(blob.Registered, blob.Certified), contents: -1,
+	}
 	var pieces strings.Builder // attributes are sorted by key
 	for _, a := range attributes {
-		if strings.HasPrefix(a.Key, entryKeyPrefix) {
+		switch {
+		case strings.HasPrefix(a.Key, entryKeyPrefix):
 			pieces.WriteString(a.Value)
-		}
-		for r, name := range roleNames {
-			if a.Key == roleKey && a.Value == name && name != "" {
-				m.role = blobRole(r)
-			}
+		case a.Key == roleKey:
+			o.role = blobRole(max(slices.Index(roleNames[:], a.Value), 0))
+		case a.Key == contentsKey:
+			o.contents, _ = strconv.Atoi(a.Value)
+		case a.Key == linkKey:
+			o.link = a.Value
+		case a.Key == manifest.AttributeKey:
+			o.isManifest = a.Value == manifest.AttributeValue
 		}
 	}
-	if m.role == roleFile {
-		data, err := base64.RawStdEncoding.DecodeString(pieces.String())
-		if err != nil {
-			m.role = roleNone
-		}
-		m.data = data
+	if o.role == roleFile {
+		o.data, _ = base64.RawStdEncoding.DecodeString(pieces.String()) // what is not base64 is malformed changes
 	}
-	return m
+	return o
 }
 
 // fetchesAtOnce is how many anchors and changes are fetched concurrently.
 const fetchesAtOnce = 16
 
-// fetchMissingData gets missing data of members from the storage nodes. It returns [ErrTooLarge] if the changes among
-// them have more than most bytes in total.
-func fetchMissingData(ctx context.Context, c *client.Client, members []*poolBlob, most int64) error {
+// fetchMissingData gets the missing anchors and changes of members from the storage nodes. It returns [ErrTooLarge] if the
+// changes have more than most bytes in total.
+func (b *Bucket) fetchMissingData(ctx context.Context, members []*poolBlob, most int64) error {
 	var left atomic.Int64
 	left.Store(most)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(fetchesAtOnce)
 	for _, m := range members {
-		if m.data != nil {
+		if m.data != nil || m.role != roleAnchor && m.role != roleChanges {
 			continue
 		}
 		group.Go(func() error {
-			data, err := fetchData(ctx, c, m, &left)
+			data, err := fetchData(ctx, b.session.Client, m, &left)
 			if isNonsense(err) {
 				data, err = []byte{}, nil // empty data, which readers skip as malformed
 			}
 			if err != nil {
-				return fmt.Errorf("blob %v of a bucket: %w", m.blob, err)
+				return b.explainFetch(ctx, m, err)
 			}
 			m.data = data
 			return nil
 		})
 	}
 	return group.Wait()
+}
+
+// explainFetch returns the error for a blob that could not be fetched: errCleaned if it was deleted meanwhile.
+func (b *Bucket) explainFetch(ctx context.Context, m *poolBlob, err error) error {
+	if found, fault := readPoolBlobs(ctx, b.session.Chain(), []committee.ObjectID{m.object}); fault == nil && len(found) == 0 {
+		return errCleaned
+	}
+	return contentError(fmt.Sprintf("blob %v of a bucket", m.blob), err)
 }
 
 // isNonsense reports whether a blob can never be what its attributes say, however often it is fetched.
@@ -187,8 +254,7 @@ func fetchData(ctx context.Context, c *client.Client, m *poolBlob, left *atomic.
 	if err != nil {
 		return nil, err
 	}
-	const most = 64 << 20 // the longest changes that tree.ParseChanges accepts
-	if patch.Size > most {
+	if patch.Size > maxSealedChanges {
 		return []byte{}, nil
 	}
 	if left.Add(-patch.Size) < 0 {
@@ -198,3 +264,6 @@ func fetchData(ctx context.Context, c *client.Client, m *poolBlob, left *atomic.
 	_, err = patch.WriteTo(ctx, &b, 0, patch.Size)
 	return b.Bytes(), err
 }
+
+// maxSealedChanges is how many bytes the changes of a blob have at most when they are encrypted.
+const maxSealedChanges = tree.MaxChanges

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"filippo.io/age"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/node/client"
@@ -15,9 +17,6 @@ import (
 // OpenPool returns the bucket in a pool, whoever owns it. The error is [ErrNoBucket] if the pool is no bucket that the
 // session's account may read.
 func OpenPool(ctx context.Context, s *client.Session, id committee.ObjectID, cfg Config) (*Bucket, error) {
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
 	var identity *age.X25519Identity
 	if s.Wallet != nil {
 		var err error
@@ -42,9 +41,15 @@ func OpenPool(ctx context.Context, s *client.Session, id committee.ObjectID, cfg
 
 // newBucket returns the bucket in a pool. The caller must read the pool.
 func newBucket(ctx context.Context, s *client.Session, chain string, id committee.ObjectID, identity *age.X25519Identity, cfg Config) *Bucket {
-	b := &Bucket{cfg: cfg, session: s, identity: identity, cache: cfg.cacheFile(chain, id), ctx: context.WithoutCancel(ctx)}
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	b := &Bucket{
+		cfg: cfg, session: s, identity: identity, cache: cfg.cacheFile(chain, id), ctx: context.WithoutCancel(ctx),
+		reading: semaphore.NewWeighted(1), warned: map[string]time.Time{},
+	}
 	b.keys, _ = newKeyClient(s) // without it, policies allow nothing
-	b.members = loadCache(b.cache)
+	b.members, b.cacheIsWhole = loadCache(b.cache)
 	cfg.Anchors.addKnownAnchor(id, b.members)
 	b.pool.ID = id
 	return b

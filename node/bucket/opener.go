@@ -23,7 +23,7 @@ const (
 )
 
 // Opener opens buckets for a server that answers many requests. It keeps buckets open, and looks for changes by
-// others at most once per [Freshness]. It is safe for concurrent use.
+// others at most once per [Freshness]. Its buckets apply their retention in the background. It is safe for concurrent use.
 type Opener struct {
 	session *client.Session
 	cfg     Config
@@ -40,6 +40,17 @@ type openKey struct {
 	pool  committee.ObjectID
 }
 
+// stillNames reports whether an open bucket is still the one that the key stands for.
+func (k openKey) stillNames(b *Bucket, s *client.Session) bool {
+	if !k.pool.IsZero() {
+		return true
+	}
+	if k.owner == (ledger.Address{}) {
+		k.owner = s.Wallet.Address()
+	}
+	return b.Name() == k.name && b.Owner() == k.owner && b.Standing() != HandedOver && !b.Contested()
+}
+
 // openBucket is an open bucket, with the times when it was last used and last refreshed.
 type openBucket struct {
 	bucket      *Bucket
@@ -54,6 +65,7 @@ func NewOpener(s *client.Session, cfg Config) *Opener {
 	if cfg.Anchors == nil {
 		cfg.Anchors = &Anchors{}
 	}
+	cfg.background = newBackgroundWork()
 	return &Opener{session: s, cfg: cfg, open: map[openKey]*openBucket{}}
 }
 
@@ -84,6 +96,9 @@ func (o *Opener) openShared(ctx context.Context, key openKey) (*Bucket, error) {
 	}
 }
 
+// Close ends the cleaning that writes have started in the background, and waits for it.
+func (o *Opener) Close() { o.cfg.background.close() }
+
 // Forget drops a bucket that was just deleted, so that Open does not return it any more.
 func (o *Opener) Forget(owner ledger.Address, name string) {
 	o.mu.Lock()
@@ -108,10 +123,13 @@ func (o *Opener) refreshBucket(ctx context.Context, key openKey) (*Bucket, error
 	b := o.recentlyOpened(key, ever)
 	var err error
 	if b != nil {
-		if err = b.Refresh(ctx); isNotFound(err) || errors.Is(err, errNoAnchor) { // deleted; another may have its name
-			b = nil
-		} else if err != nil {
+		err = b.Refresh(ctx)
+		isDeleted := isNotFound(err) || errors.Is(err, errNoAnchor)
+		if err != nil && !isDeleted {
 			return nil, err
+		}
+		if isDeleted || !key.stillNames(b, o.session) { // another may have its name
+			b = nil
 		}
 	}
 	if b == nil {

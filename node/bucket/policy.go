@@ -11,28 +11,19 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/floe-storage/floe/access/envelope"
-	"github.com/floe-storage/floe/access/policy"
-	"github.com/floe-storage/floe/access/request"
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/node/keyclient"
 )
 
 // A bucket can have a policy of the ledger. Then all that is stored in it is encrypted for the readers whom the policy
-// allows, too, with another key of the network on each day. These readers do not get the bucket's own key, so a reader
-// whom the policy no longer allows can open nothing that is stored on a later day.
+// allows, too, with a key of the network that changes daily and after each revocation. These readers do not get the bucket's
+// own key, so a reader whom the policy no longer allows can open nothing that is stored later.
 
 // bucketPolicy is the policy of a bucket.
 type bucketPolicy struct {
-	id      committee.ObjectID
-	network string       // its name
-	reader  age.Identity // opens what the policy allows the session's account to read
-}
-
-// sizeRecipient returns a recipient that takes as much room as the readers of the policy do.
-func (p *bucketPolicy) sizeRecipient() age.Recipient {
-	return envelope.SizeRecipient(p.network, request.Item{Policy: p.id, Resource: policy.DayResource(0)})
+	id     committee.ObjectID
+	reader age.Identity // opens what the policy allows the session's account to read
 }
 
 // newKeyClient returns what gets keys from the network for the session's account, or nil without an account.
@@ -40,14 +31,14 @@ func newKeyClient(s *client.Session) (*keyclient.Client, error) {
 	if s.Wallet == nil || s.Host == nil {
 		return nil, nil //nolint:nilnil // see above
 	}
-	return keyclient.New(keyclient.Config{Host: s.Host, Ledger: s.Ledger, Account: s.Wallet, KeepKeys: true})
+	return keyclient.New(keyclient.Config{Host: s.Host, Ledger: s.Chain(), Account: s.Wallet, KeepKeys: true})
 }
 
 // policyOf returns the policy with an ID for the session's account.
 func (b *Bucket) policyOf(id committee.ObjectID) *bucketPolicy {
 	p := &bucketPolicy{id: id, reader: refusingIdentity{}}
 	if b.keys != nil {
-		p.network, p.reader = b.session.Host.Network(), b.keys.Identity(b.ctx)
+		p.reader = b.keys.Identity(b.ctx)
 	}
 	return p
 }
@@ -64,7 +55,7 @@ func (b *Bucket) newSealer(ctx context.Context, about *bucketDescription, owner 
 	if about.policy == nil {
 		return nil, nil //nolint:nilnil // see above
 	}
-	return b.keys.NewDailySealer(ctx, about.policy.id, owner)
+	return b.keys.NewSharedSealer(ctx, about.policy.id, owner)
 }
 
 // sealWith returns data as an age file for the readers of a policy and more recipients.
@@ -80,14 +71,8 @@ func sealWith(s *keyclient.Sealer, data []byte, more ...age.Recipient) ([]byte, 
 	return io.ReadAll(r)
 }
 
-// The lines of the description of a bucket with a policy. The bucket's keys are encrypted once more, for the owner and the
-// readers that are named, because the readers of the policy see the description.
-const (
-	policyLine = "# policy: "
-	keysLine   = "# keys: "
-)
-
-// encodePolicyAnchor is encodeAnchor for a bucket with a policy.
+// encodePolicyAnchor is encodeAnchor for a bucket with a policy. It encrypts the bucket's keys once more, for the owner and
+// the readers that are named, because the readers of the policy see the description.
 func (d *bucketDescription) encodePolicyAnchor(s *keyclient.Sealer, owner age.Recipient) ([]byte, error) {
 	recipients, err := d.recipients(owner)
 	if err != nil {
@@ -132,7 +117,7 @@ func (d *bucketDescription) readPolicyLines(text string, identity *age.X25519Ide
 				return fmt.Errorf("%w: %w", errNotBucket, err)
 			}
 			own, err := age.ParseIdentities(bytes.NewReader(opened))
-			if err != nil || len(own) > maxKeys {
+			if err != nil {
 				return fmt.Errorf("%w: its keys cannot be read", errNotBucket)
 			}
 			for _, k := range own {

@@ -1,7 +1,6 @@
 package bucket
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -14,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/floe-storage/floe/node/bucket/tree"
-	"github.com/floe-storage/floe/shard"
+	"github.com/floe-storage/floe/node/client"
 )
 
 // ErrChanged says that a file changed while it was being stored. The bucket does not record such a file.
@@ -24,7 +23,7 @@ var ErrChanged = errors.New("the file changed while it was stored")
 type Upload struct {
 	// Entry has the path and the properties. [Bucket.Put] sets Content and, unless Hashed is true, Size and Hash.
 	tree.Entry
-	// Open returns the content of a file from its beginning. It is called twice: first to check whether the bucket
+	// Open returns the content of a file from its beginning. It is called at least twice: first to check whether the bucket
 	// has the content already, then to store it.
 	Open func() (io.ReadCloser, error)
 	// Hashed says that the caller has set Size and Hash. Open is then called only to store the content.
@@ -33,7 +32,9 @@ type Upload struct {
 	// while it is stored.
 	Fixed bool
 	// If is a condition; nil: none. It is called with the path's present version just before the upload; there is
-	// false if there is none. If it returns an error, the whole call stores nothing.
+	// false if there is none. If it returns an error then, the whole call stores nothing. It is called again whenever
+	// another machine may have changed the path, and the file is stored only if it still holds. Before version 8 of the
+	// ledger's rules, a change by another machine in the last moment goes unnoticed.
 	If func(now tree.Version, there bool) error
 
 	pieces []uint64 // see pieceSums; nil if Hashed
@@ -60,21 +61,22 @@ type pendingContent struct {
 	describedLater bool // another blob describes the files that use it
 }
 
-// reuseTime is how long the content of a removed or replaced file is used again. Another machine may be deleting older
-// ones: see [Bucket.Clean].
+// reuseTime is how long the content of a removed or replaced file is used again, unless the ledger guards all cleaning.
+// Another machine may be deleting older ones.
 const reuseTime = 12 * time.Hour
 
 // Put puts files into the bucket and replaces those with the same paths. An upload of the kind [tree.Removed] removes
 // the file at its path. Equal contents are stored once. Put reports through progress how many of all bytes are
 // stored, from one goroutine at a time; progress may be nil.
 func (b *Bucket) Put(ctx context.Context, uploads []Upload, progress func(done, all int64)) (*Result, error) {
-	return b.putUploads(ctx, uploads, func(ctx context.Context, contents []*pendingContent, loose []tree.Entry) (uint64, error) {
-		return b.storeChange(ctx, contents, loose, progress)
-	})
+	return b.putUploads(ctx, uploads, progress, (*bucketWrite).storeApart)
 }
 
-// putUploads finds out what a bucket lacks, and calls store for it. store returns the cost.
-func (b *Bucket) putUploads(ctx context.Context, uploads []Upload, store func(ctx context.Context, contents []*pendingContent, loose []tree.Entry) (uint64, error)) (*Result, error) {
+// storeMethod stores contents, and entries that need none.
+type storeMethod func(w *bucketWrite, ctx context.Context, contents []*pendingContent, loose []tree.Entry) error
+
+// putUploads stores what a bucket lacks of uploads. The result has the cost, even with an error.
+func (b *Bucket) putUploads(ctx context.Context, uploads []Upload, progress func(done, all int64), store storeMethod) (*Result, error) {
 	if err := checkUploads(uploads); err != nil {
 		return nil, err
 	}
@@ -83,147 +85,162 @@ func (b *Bucket) putUploads(ctx context.Context, uploads []Upload, store func(ct
 	}
 	paths := make([]string, len(uploads))
 	for i, u := range uploads {
-		paths[i] = u.Path
+		paths[i] = tree.Normalize(u.Path)
 	}
 	release, err := b.claimPaths(ctx, paths)
 	if err != nil {
 		return nil, err
 	}
-	defer release()
 	b.announceWrite()
-	if err := b.checkConditions(ctx, uploads); err != nil {
-		return nil, err
+	c := &pendingChange{bucket: b, uploads: uploads, progress: progress, store: store}
+	err = c.run(ctx)
+	release()
+	if err == nil && c.result.Files > 0 {
+		b.afterChange(ctx)
 	}
-	contents, loose, result := b.sortUploads(uploads)
-	if result.Same > 0 && !b.Pool().ID.IsZero() { // another machine may have changed these files meanwhile
-		if err := b.Refresh(ctx); err != nil {
-			return nil, err
-		}
-		contents, loose, result = b.sortUploads(uploads)
-	}
-	if result.Files == 0 {
-		return result, nil
-	}
-	result.Cost, err = store(ctx, contents, loose)
-	return result, err
+	return c.result, err
 }
 
-// checkConditions refreshes the bucket and calls the conditions of the uploads.
-func (b *Bucket) checkConditions(ctx context.Context, uploads []Upload) error {
-	if !slices.ContainsFunc(uploads, func(u Upload) bool { return u.If != nil }) {
-		return nil
-	}
-	if err := b.Refresh(ctx); err != nil {
-		return err
-	}
-	now := b.Tree()
-	for _, u := range uploads {
-		if u.If == nil {
-			continue
-		}
-		if err := u.If(now.Lookup(u.Path)); err != nil {
+// pendingChange is a change of files, with all attempts to store it.
+type pendingChange struct {
+	bucket   *Bucket
+	uploads  []Upload // that are not recorded yet
+	progress func(done, all int64)
+	store    storeMethod
+	result   *Result // nil until the first attempt begins to store
+}
+
+// run stores the change. It plans the rest again while other machines make its plan stale.
+func (c *pendingChange) run(ctx context.Context) error {
+	for try := 1; ; try++ {
+		if err := c.attempt(ctx); !isStale(err) || try == changeTries {
 			return err
 		}
 	}
-	return nil
 }
 
-// sortUploads returns the contents that the bucket does not have, the largest first. It returns separately the
-// entries that need no new content.
-func (b *Bucket) sortUploads(uploads []Upload) (contents []*pendingContent, loose []tree.Entry, result *Result) {
-	result = &Result{}
-	fresh := map[[32]byte]*pendingContent{}
-	now := b.Tree()
-	for _, u := range uploads {
-		if old, ok := now.Lookup(u.Path); ok && sameEntry(old.Entry, u.Entry) || !ok && u.Kind == tree.Removed {
-			result.Same++
-			continue
-		}
-		result.Files++
-		if u.Kind != tree.File {
-			loose = append(loose, u.Entry)
-			continue
-		}
-		if there, ok := now.StoredSince(u.Hash, u.Size, time.Now().Add(-reuseTime)); ok {
-			u.Content = there.Content
-			result.Reused += u.Size
-			loose = append(loose, u.Entry)
-			continue
-		}
-		c := fresh[u.Hash]
-		if c == nil {
-			c = &pendingContent{hash: u.Hash, size: u.Size, open: u.Open, pieces: u.pieces, fixed: u.Hashed && u.Fixed}
-			fresh[u.Hash] = c
-			result.Bytes += u.Size
-		} else {
-			result.Reused += u.Size
-		}
-		c.entries = append(c.entries, u.Entry)
+func (c *pendingChange) attempt(ctx context.Context) error {
+	b := c.bucket
+	now, err := b.refreshToChange(ctx)
+	if err != nil {
+		return err
 	}
-	contents = slices.SortedFunc(maps.Values(fresh), func(x, y *pendingContent) int {
-		return cmp.Or(cmp.Compare(y.size, x.size), cmp.Compare(x.entries[0].Path, y.entries[0].Path))
-	})
-	return contents, loose, result
+	plan, err := b.planChange(ctx, &now, c.uploads)
+	if err != nil {
+		return err
+	}
+	if c.result == nil {
+		c.result = &plan.result
+	}
+	if plan.result.Files == 0 {
+		return nil
+	}
+	if now.standing() == Unconfirmed && now.about.isPublic() {
+		b.warn(ctx, "everybody can read bucket %[1]s, and nothing shows that you have made it; if it is yours, floe bucket adopt %[1]s says so", now.about.name)
+	}
+	w, err := b.newWrite(ctx, now)
+	if err != nil {
+		return err
+	}
+	w.progress, w.conditions = c.progress, plan.conditions
+	err = c.store(w, ctx, plan.contents, plan.loose)
+	w.end()
+	c.result.Cost += w.cost
+	if err == nil {
+		return b.Refresh(ctx)
+	}
+	c.uploads = plan.without(w.recorded)
+	return errors.Join(err, b.Refresh(ctx))
 }
 
 // Delete removes files from the bucket. Their contents stay as earlier versions until [Bucket.Clean] deletes them.
 // The error matches [fs.ErrNotExist] if a path has no file.
 func (b *Bucket) Delete(ctx context.Context, paths ...string) (*Result, error) {
-	release, err := b.claimPaths(ctx, paths)
+	now, err := b.refreshToChange(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer release()
-	now := b.Tree()
-	entries := make([]tree.Entry, 0, len(paths))
+	removals := map[string]Upload{}
 	for _, path := range paths {
-		if _, ok := now.Lookup(path); !ok {
+		v, ok := now.tree.Lookup(path)
+		if !ok {
 			return nil, notExist(path)
 		}
-		entries = append(entries, tree.Entry{Path: path, Kind: tree.Removed})
+		removals[v.Path] = Upload{Entry: tree.Entry{Path: v.Path, Kind: tree.Removed}}
 	}
-	cost, err := b.storeChange(ctx, nil, entries, nil)
-	return &Result{Files: len(paths), Cost: cost}, err
+	r, err := b.Put(ctx, slices.Collect(maps.Values(removals)), nil)
+	if r != nil {
+		r = &Result{Files: len(paths), Cost: r.Cost}
+	}
+	return r, err
 }
 
-// Move gives files new paths and replaces any files there. It stores no content again.
+// errSourceChanged says that another machine has changed a file while it was being moved.
+var errSourceChanged = fmt.Errorf("%w: another machine changes a file that is to be moved", client.ErrUnavailable)
+
+// Move gives files new paths and replaces any files there. It stores no content again. If another machine changes one of
+// the files meanwhile, Move takes the new version.
 func (b *Bucket) Move(ctx context.Context, paths map[string]string) (*Result, error) {
-	entries := map[string]tree.Entry{}
-	clean := make(map[string]string, len(paths))
-	var both []string
-	for from, to := range paths {
-		to, err := tree.CleanPath(to)
+	result := &Result{Files: len(paths)}
+	for try := 1; ; try++ {
+		now, err := b.refreshToChange(ctx)
 		if err != nil {
 			return nil, err
 		}
-		clean[from] = to
-		entries[from] = tree.Entry{Path: from, Kind: tree.Removed}
-		both = append(both, from, to)
+		uploads, err := b.planMoves(ctx, &now, paths)
+		if err != nil {
+			return nil, err
+		}
+		isBegun := false
+		r, err := b.putUploads(ctx, uploads, nil, func(w *bucketWrite, ctx context.Context, contents []*pendingContent, loose []tree.Entry) error {
+			defer func() { isBegun = isBegun || len(w.recorded) > 0 }()
+			return w.storeTogether(ctx, contents, loose)
+		})
+		if r != nil {
+			result.Cost += r.Cost
+		}
+		if !errors.Is(err, errSourceChanged) || isBegun || try == changeTries {
+			return result, err
+		}
 	}
-	release, err := b.claimPaths(ctx, both)
-	if err != nil {
-		return nil, err
-	}
-	defer release()
-	now := b.Tree()
-	for from, to := range clean {
-		old, ok := now.Lookup(from)
+}
+
+// planMoves returns the uploads that move files, on the condition that these are still the same.
+func (b *Bucket) planMoves(ctx context.Context, now *bucketState, paths map[string]string) ([]Upload, error) {
+	sources, targets := map[string]tree.Version{}, map[string]Upload{}
+	for from, to := range paths {
+		old, ok := now.tree.Lookup(from)
 		if !ok {
 			return nil, notExist(from)
 		}
-		if e, ok := entries[to]; ok && e.Kind != tree.Removed {
+		moved := Upload{Entry: old.Entry, Hashed: true}
+		moved.Path, _ = now.resolvePath(to)
+		if _, ok := targets[moved.Path]; ok {
 			return nil, fmt.Errorf("two files would be called %q", to)
 		}
-		moved := old.Entry
-		moved.Path = to
-		entries[to] = moved
+		moved.Open = func() (io.ReadCloser, error) { // only if the bucket has lost the content, or is about to
+			c, err := b.Content(ctx, old)
+			if err != nil {
+				return nil, err
+			}
+			return c.Reader(ctx), nil
+		}
+		sources[old.Path], targets[moved.Path] = old, moved
 	}
-	var all []tree.Entry
-	for _, e := range entries {
-		all = append(all, e)
+	for path, old := range sources {
+		u, isTarget := targets[path]
+		if !isTarget {
+			u = Upload{Entry: tree.Entry{Path: path, Kind: tree.Removed}}
+		}
+		u.If = func(now tree.Version, there bool) error {
+			if !there || now.ID() != old.ID() {
+				return errSourceChanged
+			}
+			return nil
+		}
+		targets[path] = u
 	}
-	cost, err := b.storeChange(ctx, nil, all, nil)
-	return &Result{Files: len(paths), Cost: cost}, err
+	return slices.Collect(maps.Values(targets)), nil
 }
 
 func checkUploads(uploads []Upload) error {
@@ -231,15 +248,11 @@ func checkUploads(uploads []Upload) error {
 	paths := map[string]bool{}
 	for i := range uploads {
 		u := &uploads[i]
-		path, err := tree.CleanPath(u.Path)
-		if err == nil {
-			u.Path = path
-			err = u.Check()
+		err := u.Check()
+		if err == nil && paths[u.Path] {
+			err = fmt.Errorf("two files are called %q", u.Path)
 		}
-		if err == nil && paths[path] {
-			err = fmt.Errorf("two files are called %q; letters with accents may be written differently", path)
-		}
-		paths[path] = true
+		paths[u.Path] = true
 		if u.Modified.IsZero() { // the zero time does not fit into nanoseconds since 1970
 			u.Modified = time.Unix(0, 0)
 		}
@@ -280,34 +293,4 @@ func hashUploads(ctx context.Context, uploads []Upload) error {
 		})
 	}
 	return group.Wait()
-}
-
-// sameEntry reports whether two entries of one path are equal, apart from the location of the content.
-func sameEntry(a, b tree.Entry) bool {
-	return a.Kind == b.Kind && a.Size == b.Size && a.Hash == b.Hash && a.Target == b.Target && a.Executable == b.Executable &&
-		a.Type == b.Type && a.Modified.Equal(b.Modified) && slices.Equal(a.Properties, b.Properties)
-}
-
-// newChanges returns changes with these entries and the present time.
-func newChanges(sequence uint64, entries []tree.Entry) *tree.Changes {
-	return &tree.Changes{Sequence: sequence, Time: time.Now(), Entries: entries}
-}
-
-// withPatchLocation returns the entries with a patch of the blob that carries them as their content; "" stands for
-// the whole blob.
-func withPatchLocation(entries []tree.Entry, patch string) []tree.Entry {
-	out := slices.Clone(entries)
-	for i := range out {
-		out[i].Content = tree.Location{Patch: patch}
-	}
-	return out
-}
-
-// withBlobLocation returns the entries with another blob as their content.
-func withBlobLocation(entries []tree.Entry, blob shard.BlobID) []tree.Entry {
-	out := slices.Clone(entries)
-	for i := range out {
-		out[i].Content = tree.Location{Blob: blob}
-	}
-	return out
 }

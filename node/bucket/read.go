@@ -71,48 +71,50 @@ func contentError(path string, err error) error {
 	return fmt.Errorf("%s: %w", path, err)
 }
 
-// Content opens the content of a present or earlier version of a file.
+// Content opens the content of a present or earlier version of a file. It finds it even if cleaning has moved it to another
+// blob since the version was looked up.
 func (b *Bucket) Content(ctx context.Context, v tree.Version) (*Content, error) {
 	if v.Kind != tree.File {
 		return nil, notExist(v.Path)
 	}
-	c := &Content{size: v.Size, blob: v.Content.Blob}
-	b.mu.Lock()
-	if !b.about.isPublic() {
-		c.identities = b.about.identities()
+	c := &Content{size: v.Size}
+	if about := b.snapshot().about; !about.isPublic() {
+		c.identities = about.identities()
 	}
-	b.mu.Unlock()
-	if v.Content.Patch == "" {
-		f, err := b.session.OpenFile(ctx, v.Content.Blob)
-		if err != nil {
-			return nil, contentError(v.Path, err)
-		}
-		c.stored = storedFile{f}
-	} else {
-		q, err := b.session.OpenQuilt(ctx, v.Content.Blob)
-		if err != nil {
-			return nil, contentError(v.Path, err)
-		}
-		name := v.Content.Patch
-		offset, packed := parsePackLocation(name)
-		if packed {
-			name = packPatch
-		}
-		p, err := q.Patch(ctx, name)
-		if err != nil {
-			return nil, contentError(v.Path, err)
-		}
-		c.stored = storedPatch{p}
-		if packed {
-			if c.stored, err = b.openPart(p, v, offset); err != nil {
-				return nil, contentError(v.Path, err)
-			}
-		}
+	moving := &movingBytes{bucket: b, version: v}
+	if err := moving.open(ctx); err != nil {
+		return nil, contentError(v.Path, err)
+	}
+	c.blob, c.stored = moving.version.Content.Blob, moving
+	if v.Content.Patch == "" { // cleaning does not move it
+		c.stored = moving.stored
 	}
 	if c.identities == nil && c.stored.length() != v.Size {
 		return nil, fmt.Errorf("%s: %w: the bucket says that it has %d bytes, and %d are stored", v.Path, tree.ErrMalformed, v.Size, c.stored.length())
 	}
 	return c, nil
+}
+
+// openStored opens the stored bytes of a file at their location.
+func (b *Bucket) openStored(ctx context.Context, x *tree.Entry) (storedBytes, error) {
+	if x.Content.Patch == "" {
+		f, err := b.session.OpenFile(ctx, x.Content.Blob)
+		return storedFile{f}, err
+	}
+	q, err := b.session.OpenQuilt(ctx, x.Content.Blob)
+	if err != nil {
+		return nil, err
+	}
+	offset, length, isPacked := parsePackLocation(x.Content.Patch)
+	if !isPacked {
+		p, err := q.Patch(ctx, x.Content.Patch)
+		return storedPatch{p}, err
+	}
+	p, err := q.Patch(ctx, packPatch)
+	if err != nil {
+		return nil, err
+	}
+	return openPart(ctx, storedPart{p, offset, length}, x.Size, !b.Public())
 }
 
 // Size returns the size of the content in bytes.

@@ -25,7 +25,11 @@ func (w *bucketWrite) headFile(c *pendingContent) string {
 	if w.bucket.cache == "" {
 		return ""
 	}
-	name := sha256.Sum256(append(c.hash[:], w.contentRecipient().String()...))
+	readers := w.contentRecipient().String()
+	if w.sealer != nil {
+		readers += w.sealer.Scope()
+	}
+	name := sha256.Sum256(append(c.hash[:], readers...))
 	return filepath.Join(w.bucket.cache+"-uploads", fmt.Sprintf("%x", name[:16]))
 }
 

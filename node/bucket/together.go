@@ -1,13 +1,11 @@
 package bucket
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/node/bucket/tree"
 	"github.com/floe-storage/floe/node/client"
@@ -21,32 +19,19 @@ const packBytes = 32 << 20
 // and up to 32 MiB need two transactions, whatever their number. The last blob describes all files, so readers see the
 // old ones until it is certified.
 func (b *Bucket) PutTogether(ctx context.Context, uploads []Upload, progress func(done, all int64)) (*Result, error) {
-	return b.putUploads(ctx, uploads, func(ctx context.Context, contents []*pendingContent, loose []tree.Entry) (uint64, error) {
-		if countEntries(contents, loose) > tree.MaxEntries {
-			return b.storeChange(ctx, contents, loose, progress)
-		}
-		w, err := b.newWriting(ctx)
-		if err != nil {
-			return 0, err
-		}
-		w.progress = progress
-		err = w.storeTogether(ctx, contents, loose)
-		b.rememberStored(w.stored)
-		return w.cost, errors.Join(err, b.Refresh(ctx))
-	})
+	return b.putUploads(ctx, uploads, progress, (*bucketWrite).storeTogether)
 }
 
-func countEntries(contents []*pendingContent, loose []tree.Entry) int {
-	n := len(loose)
-	for _, c := range contents {
-		n += len(c.entries)
-	}
-	return n
+// packLimit returns how many bytes of contents fit into a pack, with room for their encryption.
+func (w *bucketWrite) packLimit() int64 {
+	const others = 2 // columns for the index and the changes
+	columns := uint64(w.params.Cols())
+	return int64(min(packBytes, w.params.MaxBlobSize()/2, w.params.MaxBlobSize()/columns*(columns-others)*7/8))
 }
 
 // splitForPacks divides contents among packs. Large ones get a blob of their own. There is at least one pack.
 func (w *bucketWrite) splitForPacks(contents []*pendingContent) (large []*pendingContent, packs []quiltBatch) {
-	most := min(int64(packBytes), int64(w.params.MaxBlobSize()/2))
+	most, filled := w.packLimit(), int64(0)
 	packs = []quiltBatch{{}}
 	for _, c := range contents {
 		w.all += c.size
@@ -56,98 +41,93 @@ func (w *bucketWrite) splitForPacks(contents []*pendingContent) (large []*pendin
 			continue
 		}
 		last := &packs[len(packs)-1]
-		if last.bytes+c.size > most {
+		if filled+w.storedSize(c.size) > most {
 			packs = append(packs, quiltBatch{})
-			last = &packs[len(packs)-1]
+			last, filled = &packs[len(packs)-1], 0
 		}
+		filled += w.storedSize(c.size)
 		last.contents = append(last.contents, c)
 		last.bytes += c.size
 	}
 	return large, packs
 }
 
-// storeTogether stores contents, and at the end all entries with the last of them.
+// storeTogether stores contents, and at the end all entries with the last of them. If they are too many for that, they get
+// blobs of their own.
 func (w *bucketWrite) storeTogether(ctx context.Context, contents []*pendingContent, loose []tree.Entry) error {
 	large, packs := w.splitForPacks(contents)
 	if len(large) > 0 {
 		err := w.storeFiles(ctx, large, nil)
-		w.bucket.giveRoom(w.room)
-		w.room = 0
+		w.end()
 		if err != nil {
 			return err
 		}
 	}
-	entries := slices.Concat(loose, w.late)
+	w.late = append(w.late, loose...)
 	for i, pack := range packs {
-		var own []tree.Entry
+		data, packed, err := w.packContents(pack)
+		if err != nil {
+			return err
+		}
 		if i == len(packs)-1 {
-			own = entries
+			q, err := w.buildPack(data, len(pack.contents), slices.Concat(w.late, packed))
+			if err == nil {
+				q.bytes = pack.bytes
+				_, err = w.storePack(ctx, q)
+			}
+			if !errors.Is(err, quilt.ErrTooLarge) {
+				return err
+			}
 		}
-		q, err := w.buildPack(pack, own, i == len(packs)-1)
+		if len(packed) == 0 {
+			continue
+		}
+		q, err := w.buildPack(data, len(pack.contents), nil)
 		if err != nil {
 			return err
 		}
-		r, err := w.storePack(ctx, q)
-		if err != nil {
+		q.bytes, q.late = pack.bytes, packed
+		if _, err := w.storePack(ctx, q); err != nil {
 			return err
 		}
-		for k := range q.packed {
-			q.packed[k].Content.Blob = r.BlobID
-		}
-		entries = append(entries, q.packed...)
 	}
-	return nil
+	return w.storeEntries(ctx, w.late)
 }
 
-// builtPack is a quilt in which all files share a patch.
-type builtPack struct {
-	quilt   *quilt.Quilt
-	changes []byte       // not encrypted
-	packed  []tree.Entry // of the files in it
-	bytes   int64        // of the files
-}
-
-// buildPack reads files and puts them into a quilt. The quilt describes the entries and, if it is the last one, its own
-// files.
-func (w *bucketWrite) buildPack(g quiltBatch, entries []tree.Entry, last bool) (*builtPack, error) {
-	p := &builtPack{bytes: g.bytes}
-	data := make([]byte, 0, g.bytes)
+// packContents reads contents and returns them as they are stored, one behind the other, with their entries.
+func (w *bucketWrite) packContents(g quiltBatch) (data []byte, entries []tree.Entry, err error) {
+	data = make([]byte, 0, g.bytes)
 	for _, c := range g.contents {
-		plain, err := c.readAll()
+		stored, err := w.readSealed(c)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		stored, err := w.encryptContent(plain)
-		if err != nil {
-			return nil, err
-		}
-		p.packed = append(p.packed, withPatchLocation(c.entries, formatPackLocation(int64(len(data))))...)
+		entries = append(entries, withPatchLocation(c.entries, w.about.formatPackLocation(len(data), len(stored)))...)
 		data = append(data, stored...)
 	}
-	if last {
-		entries = slices.Concat(entries, p.packed)
-	}
-	changes, err := newChanges(w.sequence, entries).AppendBinary(nil)
+	return data, entries, nil
+}
+
+// buildPack returns a quilt with entries, in which a number of contents share a patch.
+func (w *bucketWrite) buildPack(data []byte, contents int, entries []tree.Entry) (*builtQuilt, error) {
+	changes, err := w.sealChanges(entries, true)
 	if err != nil {
 		return nil, err
 	}
-	sealed, err := w.encryptContent(changes)
-	if err != nil {
-		return nil, err
-	}
-	p.changes = changes
-	sources := []quilt.Source{quilt.FromBytes(changesPatch, sealed)}
-	if len(data) > 0 {
+	sources := []quilt.Source{quilt.FromBytes(changesPatch, changes.sealed)}
+	if contents > 0 && len(data) > 0 {
 		sources = append(sources, quilt.FromBytes(packPatch, data))
+	} else if contents > 0 {
+		sources = append(sources, quilt.FromBytes(packPatch, []byte{0})) // for empty files of a public bucket
 	}
-	p.quilt, err = quilt.New(w.params, sources)
-	return p, err
+	q, err := quilt.New(w.params, sources)
+	return &builtQuilt{quilt: q, changes: changes, contents: contents}, err
 }
 
 // storePack stores a quilt. The transaction that registers it also buys the room for it.
-func (w *bucketWrite) storePack(ctx context.Context, p *builtPack) (*client.StoreResult, error) {
+func (w *bucketWrite) storePack(ctx context.Context, q *builtQuilt) (*client.StoreResult, error) {
 	b := w.bucket
-	need, err := encodedSize(w.params, uint64(p.quilt.Size()))
+	need, err := encodedSize(w.params, uint64(q.quilt.Size()))
 	if err != nil {
 		return nil, err
 	}
@@ -155,9 +135,9 @@ func (w *bucketWrite) storePack(ctx context.Context, p *builtPack) (*client.Stor
 		before, price, err := b.claimRoom(ctx, need)
 		var r *client.StoreResult
 		if err == nil {
-			opt := w.quiltOptions()
+			opt := w.storeOptions()
 			opt.Before = before
-			r, err = storeOne(ctx, b.session, client.Item{Content: p.quilt.Stream(), Size: p.quilt.Size()}, opt)
+			r, err = storeOne(ctx, b.session, w.itemOf(q), opt)
 		}
 		b.giveRoom(need)
 		if (isRoomTaken(err) || refusedWith(err, ledger.CodeNotAdjacent)) && try < roomTries {
@@ -166,7 +146,7 @@ func (w *bucketWrite) storePack(ctx context.Context, p *builtPack) (*client.Stor
 		if err != nil {
 			return nil, fmt.Errorf("store the files of bucket %s: %w", b.Name(), err)
 		}
-		w.recordStored(r, r.Cost+price, 0, p.bytes, roleChanges, p.changes)
+		w.recordStored(storedBlob{StoreResult: r, role: roleChanges, changes: &q.changes, late: q.late, bytes: q.bytes, cost: r.Cost + price})
 		return r, nil
 	}
 }
@@ -178,109 +158,18 @@ func (b *Bucket) claimRoom(ctx context.Context, need uint64) (messages []ledger.
 	b.taken += need
 	all := b.taken
 	b.mu.Unlock()
-	return b.planRoom(ctx, all)
+	if !b.mayHaveIdleRoom() {
+		return b.planRoom(ctx, all)
+	}
+	b.buying.Lock()
+	defer b.buying.Unlock()
+	return b.planMoreRoom(ctx, all)
 }
 
-// storeOne stores blobs that share their transactions, and returns the result of the last one.
+// storeOne stores one item.
 func storeOne(ctx context.Context, s *client.Session, item client.Item, opt client.StoreOptions) (r *client.StoreResult, err error) {
 	for o := range s.StoreMany(ctx, slices.Values([]client.Item{item}), opt) {
 		r, err = o.Result, o.Err
 	}
 	return r, err
-}
-
-// CreateWith makes a bucket that has files from the beginning. Up to 32 MiB of them need no more transactions than the
-// files alone.
-func CreateWith(ctx context.Context, s *client.Session, name string, opt CreateOptions, cfg Config, uploads []Upload, progress func(done, all int64)) (*Bucket, *Result, error) {
-	b, err := describeNew(ctx, s, name, opt, cfg)
-	if err != nil {
-		return nil, nil, err
-	}
-	var pool committee.ObjectID
-	result, err := b.putUploads(ctx, uploads, func(ctx context.Context, contents []*pendingContent, loose []tree.Entry) (cost uint64, err error) {
-		w, err := b.newWriting(ctx)
-		if err != nil {
-			return 0, err
-		}
-		w.progress = progress
-		large, packs := w.splitForPacks(contents)
-		if len(large) > 0 || len(packs) > 1 || countEntries(contents, loose) > tree.MaxEntries {
-			return 0, errManyBlobs
-		}
-		pool, err = w.storeWithAnchor(ctx, packs[0], loose, opt)
-		return w.cost, err
-	})
-	if errors.Is(err, errManyBlobs) || err == nil && result.Files == 0 {
-		made, err := Create(ctx, s, name, opt, cfg)
-		if err != nil {
-			return nil, nil, err
-		}
-		result, err = made.PutTogether(ctx, uploads, progress)
-		return made, result, err
-	}
-	if err != nil {
-		return nil, result, err
-	}
-	made, err := settleName(ctx, s, name, pool, cfg)
-	return made, result, err
-}
-
-// errManyBlobs says that files do not fit into one blob.
-var errManyBlobs = errors.New("bucket: the files need several blobs")
-
-// storeWithAnchor makes the pool of a new bucket with its anchor and its first files. It returns the pool.
-func (w *bucketWrite) storeWithAnchor(ctx context.Context, g quiltBatch, loose []tree.Entry, opt CreateOptions) (pool committee.ObjectID, err error) {
-	b := w.bucket
-	anchor, err := b.encodeAnchor(ctx, w.about)
-	if err != nil {
-		return pool, err
-	}
-	p, err := w.buildPack(g, loose, true)
-	if err != nil {
-		return pool, err
-	}
-	need := uint64(0)
-	for _, size := range []int64{int64(len(anchor)), p.quilt.Size()} {
-		encoded, err := encodedSize(w.params, uint64(size))
-		if err != nil {
-			return pool, err
-		}
-		need += encoded
-	}
-	need = (need + roomUnit - 1) / roomUnit * roomUnit
-	net, err := b.session.Network(ctx)
-	if err != nil {
-		return pool, err
-	}
-	messages, epochs, err := b.planPool(net, need, opt)
-	if err != nil {
-		return pool, err
-	}
-	price, err := net.Params.StorageCost(need, epochs)
-	if err != nil {
-		return pool, err
-	}
-	store := w.storeOptions(roleNone)
-	store.Attributes, store.Epochs = nil, epochs
-	store.Before = messages
-	items := []client.Item{
-		{Content: bytes.NewReader(anchor), Size: int64(len(anchor)), More: &client.ItemOptions{Attributes: w.storeOptions(roleAnchor).Attributes}},
-		{Content: p.quilt.Stream(), Size: p.quilt.Size(), More: &client.ItemOptions{Attributes: w.quiltOptions().Attributes}},
-	}
-	w.cost = price
-	for o := range b.session.StoreMany(ctx, slices.Values(items), store) {
-		if o.Err != nil {
-			err = errors.Join(err, o.Err)
-			continue
-		}
-		w.cost += o.Result.Cost
-		pool = o.Result.Blob.Pool
-	}
-	if err != nil {
-		return pool, fmt.Errorf("make bucket %s: %w", w.about.name, err)
-	}
-	if w.progress != nil {
-		w.progress(w.all, w.all)
-	}
-	return pool, nil
 }

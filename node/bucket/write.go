@@ -1,20 +1,16 @@
 package bucket
 
 import (
-	"bytes"
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
+	"time"
 
 	"filippo.io/age"
-	"golang.org/x/sync/errgroup"
 
+	"github.com/floe-storage/floe/access/envelope"
 	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/node/bucket/tree"
 	"github.com/floe-storage/floe/node/client"
@@ -30,65 +26,108 @@ const (
 	entryPiece    = ledger.MaxAttributeValue
 	entryPieces   = 6 // for the changes of a large file; other attributes need room too
 	entryEstimate = 256
+	namesBytes    = 32 << 10 // of the entries that are in the same quilt as their content, at most
 )
 
-// bucketWrite is one change of a bucket while it is being stored.
+// bucketWrite is one attempt to store a change of a bucket.
 type bucketWrite struct {
-	bucket   *Bucket
-	params   shard.Params
-	about    *bucketDescription
-	sealer   *keyclient.Sealer // encrypts for the readers of the bucket's policy; nil without one
-	sequence uint64
-	all      int64 // bytes of contents
+	bucket *Bucket
+	state  bucketState // from which the change was planned
+	params shard.Params
+	about  *bucketDescription
+	sealer *keyclient.Sealer // encrypts for the readers of the bucket's policy; nil without one
+	head   []byte            // as long as the head of each encrypted content; nil: the bucket is public
+	all    int64             // bytes of contents
+	// conditions must hold for the tree when the entry of their path is certified.
+	conditions map[string]func(*tree.Tree) error
 
 	mu       sync.Mutex // mu guards the fields below.
 	progress func(done, all int64)
 	done     int64
 	cost     uint64
-	room     uint64 // encoded bytes of room that are bought but not used yet
-	stored   []*poolBlob
-	late     []tree.Entry // entries of large files that are not in the files' attributes
+	room     uint64                          // encoded bytes of room that are bought but not used yet
+	late     []tree.Entry                    // entries of stored contents that are not in the same blobs
+	parts    map[shard.BlobID][]shard.BlobID // of the files that were stored in parts
+	recorded []string                        // the paths whose entries are certified
 }
 
-// storeChange stores contents and records entries. It returns the cost, even with an error. It stores large files
-// first, so that a quilt can refer to them.
-func (b *Bucket) storeChange(ctx context.Context, contents []*pendingContent, loose []tree.Entry, progress func(done, all int64)) (uint64, error) {
-	w, err := b.newWriting(ctx)
-	if err != nil {
-		return 0, err
-	}
-	w.progress = progress
+// storeApart stores contents and records entries, each as soon as it can. It stores large files first.
+func (w *bucketWrite) storeApart(ctx context.Context, contents []*pendingContent, loose []tree.Entry) error {
 	large, groups, err := w.groupContents(contents, loose)
 	if err != nil {
-		return 0, err
+		return err
 	}
-	defer func() { b.giveRoom(w.room) }()
-	err = w.storeFiles(ctx, large, groups)
-	if err == nil && len(w.late) > 0 {
-		late := quiltBatch{loose: w.late}
-		groups = append(groups, late)
-		err = w.makeRoom(ctx, nil, []quiltBatch{late})
+	if err := w.storeFiles(ctx, large, groups); err != nil {
+		return err
 	}
-	if err == nil {
-		err = w.storeQuilts(ctx, groups)
+	if err := w.storeQuilts(ctx, groups); err != nil {
+		return err
 	}
-	b.rememberStored(w.stored)
-	return w.cost, errors.Join(err, b.Refresh(ctx))
+	return w.storeEntries(ctx, w.late)
 }
 
-func (b *Bucket) newWriting(ctx context.Context) (*bucketWrite, error) {
+// storeEntries records entries whose contents are stored. If they need several blobs, the removals come last, so that an
+// interruption leaves no moved file without a name.
+func (w *bucketWrite) storeEntries(ctx context.Context, entries []tree.Entry) error {
+	isRemoval := func(x tree.Entry) bool { return x.Kind == tree.Removed }
+	others := slices.DeleteFunc(slices.Clone(entries), isRemoval)
+	removals := slices.DeleteFunc(slices.Clone(entries), func(x tree.Entry) bool { return !isRemoval(x) })
+	for _, some := range [][]tree.Entry{others, removals} {
+		if len(some) == 0 {
+			continue
+		}
+		_, groups, err := w.groupContents(nil, some)
+		if err != nil {
+			return err
+		}
+		if err := w.makeRoom(ctx, nil, groups); err != nil {
+			return err
+		}
+		if err := w.storeQuilts(ctx, groups); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// newWrite begins a change of a state. The caller must call end.
+func (b *Bucket) newWrite(ctx context.Context, now bucketState) (*bucketWrite, error) {
 	net, err := b.session.Network(ctx)
 	if err != nil {
 		return nil, err
 	}
-	sequence := b.Tree().Sequence()
-	b.mu.Lock()
-	w := &bucketWrite{bucket: b, params: net.Committee.Params(), about: b.about, sequence: sequence}
-	b.mu.Unlock()
-	if !w.about.isPublic() {
-		w.sealer, err = b.newSealer(ctx, w.about, w.about.keys[0])
+	w := &bucketWrite{bucket: b, state: now, params: net.Committee.Params(), about: now.about, parts: map[shard.BlobID][]shard.BlobID{}}
+	if w.about.isPublic() {
+		return w, nil
 	}
+	if len(w.about.keys) == 0 {
+		return nil, fmt.Errorf("bucket %s: this account reads it by its policy, and has no key to write with", w.about.name)
+	}
+	if w.sealer, err = b.newSealer(ctx, w.about, w.about.keys[0]); err != nil {
+		return nil, err
+	}
+	w.head, err = w.newHead()
 	return w, err
+}
+
+// end gives back the room that the write has not used.
+func (w *bucketWrite) end() {
+	w.bucket.giveRoom(w.room)
+	w.room = 0
+}
+
+// storedSize returns how many bytes the network stores for n bytes of content.
+func (w *bucketWrite) storedSize(n int64) int64 {
+	if w.head == nil {
+		return n
+	}
+	return envelope.SealedSize(w.head, n)
+}
+
+func (w *bucketWrite) partsOf(file shard.BlobID) []shard.BlobID {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.parts[file]
 }
 
 // groupContents returns the contents that get a blob of their own, and the quilts for the others. The largest contents come
@@ -115,7 +154,7 @@ func (w *bucketWrite) groupContents(contents []*pendingContent, loose []tree.Ent
 // splitToFit halves a batch until each part fits into a quilt. It has to try, because the room that a quilt wastes depends
 // on the sizes of its files.
 func (w *bucketWrite) splitToFit(g quiltBatch) ([]quiltBatch, error) {
-	_, _, err := w.buildQuilt(g, false)
+	_, err := w.buildQuilt(g, false)
 	if !errors.Is(err, quilt.ErrTooLarge) || len(g.contents)+len(g.loose) < 2 {
 		return []quiltBatch{g}, err
 	}
@@ -137,14 +176,16 @@ func (w *bucketWrite) splitToFit(g quiltBatch) ([]quiltBatch, error) {
 	return all, nil
 }
 
-// rememberStored adds blobs that were just stored to the members, so that nobody needs to fetch them.
-func (b *Bucket) rememberStored(stored []*poolBlob) {
+// newMember returns a blob that was just stored. data must be what a reader has once it has understood the blob.
+func newMember(r *client.StoreResult, role blobRole, data []byte) *poolBlob {
+	return &poolBlob{blob: r.BlobID, object: r.Blob.ID, height: r.Blob.Point.Height, encoded: r.Encoded, role: role, data: data, plain: true}
+}
+
+// rememberStored keeps a blob that was just stored, so that the bucket need not fetch it.
+func (b *Bucket) rememberStored(m *poolBlob) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, m := range stored {
-		b.members[m.object] = m
-		b.stale = true
-	}
+	b.stored = append(b.stored, m)
 }
 
 // quiltBatch is the contents and entries for one quilt.
@@ -215,251 +256,113 @@ func (w *bucketWrite) encryptContent(data []byte) ([]byte, error) {
 }
 
 // storeOptions returns the options for storing a blob of the bucket.
-func (w *bucketWrite) storeOptions(role blobRole, more ...ledger.Attribute) client.StoreOptions {
-	return client.StoreOptions{
-		Pool: w.bucket.Pool().ID, Deletable: true, Admit: w.bucket.cfg.Admit,
-		Attributes: append([]ledger.Attribute{{Key: roleKey, Value: roleNames[role]}}, more...),
+func (w *bucketWrite) storeOptions(attributes ...ledger.Attribute) client.StoreOptions {
+	return client.StoreOptions{Pool: w.state.pool.ID, Deletable: true, Admit: w.bucket.cfg.Admit, Attributes: attributes, KeepAttributes: true}
+}
+
+// fileOptions returns the options for storing a file that may need parts.
+func (w *bucketWrite) fileOptions(g *blobGuard, attributes ...ledger.Attribute) client.FileOptions {
+	opt := client.FileOptions{StoreOptions: w.storeOptions(attributes...), PartGuard: w.partMessages}
+	opt.Guard = g.messages
+	opt.Admit = func(ctx context.Context, id shard.BlobID) error {
+		g.admit(id)
+		if w.bucket.cfg.Admit == nil {
+			return nil
+		}
+		return w.bucket.cfg.Admit(ctx, id)
 	}
+	return opt
 }
 
-func (w *bucketWrite) quiltOptions() client.StoreOptions {
-	return w.storeOptions(roleChanges, ledger.Attribute{Key: "_walrusBlobType", Value: "quilt"})
+// sealedChanges are the changes of a blob in all their forms.
+type sealedChanges struct {
+	*tree.Changes
+
+	plain, sealed []byte
 }
 
-// recordStored records that a blob is stored. encoded is the room that it takes with all its parts. changes must not
-// be encrypted.
-func (w *bucketWrite) recordStored(r *client.StoreResult, cost, encoded uint64, size int64, role blobRole, changes []byte) {
+// errTooManyEntries says that readers refuse so many entries in one blob.
+var errTooManyEntries = fmt.Errorf("%w: too many entries for one blob", quilt.ErrTooLarge)
+
+// sealChanges returns the changes with these entries and the present time, once it has seen that readers understand them.
+// Unless isFinal, it only finds out how long they are.
+func (w *bucketWrite) sealChanges(entries []tree.Entry, isFinal bool) (c sealedChanges, err error) {
+	c.Changes = &tree.Changes{Sequence: w.state.tree.Sequence(), Time: time.Now(), Entries: entries}
+	if w.about.isSigned() {
+		c.Writer = w.about.signerKey
+	}
+	for i := range entries {
+		if isFinal && w.about.isSigned() {
+			_, entries[i].Signature = w.bucket.session.Wallet.SignText(c.Statement(w.state.pool.ID, &entries[i]))
+		}
+	}
+	if c.plain, err = c.AppendBinary(nil); err != nil {
+		return c, err
+	}
+	size := w.storedSize(int64(len(c.plain)))
+	if len(entries) > tree.MaxEntries || size > maxSealedChanges {
+		return c, errTooManyEntries
+	}
+	if !isFinal {
+		c.sealed = make([]byte, size)
+		return c, nil
+	}
+	if c.sealed, err = w.encryptContent(c.plain); err != nil {
+		return c, err
+	}
+	read := poolBlob{data: c.sealed}
+	if err := read.decodeChanges(w.about); err != nil {
+		return c, fmt.Errorf("nothing is stored that readers would refuse: %w", err)
+	}
+	isSame := func(x, y tree.Entry) bool { return x.Path == y.Path && x.Content == y.Content && x.Equal(&y) }
+	if !slices.EqualFunc(entries, read.changes.Entries, isSame) {
+		return c, errors.New("nothing is stored that readers would misread")
+	}
+	return c, nil
+}
+
+// storedBlob is a blob that a write has stored.
+type storedBlob struct {
+	*client.StoreResult
+
+	role    blobRole
+	changes *sealedChanges // nil: the blob was there already, with other changes
+	late    []tree.Entry   // entries for its contents that it does not have itself
+	bytes   int64          // of its contents
+	room    uint64         // that was bought for it, with all its parts
+	cost    uint64
+}
+
+// recordStored records that a blob is stored.
+func (w *bucketWrite) recordStored(s storedBlob) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	encoded = min(encoded, w.room)
-	w.room -= encoded
-	w.bucket.giveRoom(encoded)
-	w.cost += cost
-	w.done += size
-	w.stored = append(w.stored, &poolBlob{
-		blob: r.BlobID, object: r.Blob.ID, height: r.Blob.Point.Height, encoded: r.Encoded, role: role, data: changes, plain: true,
-	})
+	room := min(s.room, w.room)
+	w.room -= room
+	w.bucket.giveRoom(room)
+	w.cost += s.cost
+	w.done += s.bytes
+	for _, x := range s.late {
+		x.Content.Blob = s.BlobID
+		w.late = append(w.late, x)
+	}
+	if s.changes != nil {
+		w.bucket.rememberStored(newMember(s.StoreResult, s.role, s.changes.plain))
+		for i := range s.changes.Entries {
+			w.recorded = append(w.recorded, s.changes.Entries[i].Path)
+		}
+	}
 	if w.progress != nil {
 		w.progress(w.done, w.all)
 	}
 }
 
-// storeFiles stores large files, each in a blob of its own. While the first ones are encoded, it buys the room for them and
-// for the quilts that follow them.
-func (w *bucketWrite) storeFiles(ctx context.Context, contents []*pendingContent, groups []quiltBatch) error {
-	var fault error // why there is no room
-	bought := make(chan struct{})
-	go func() { // storeFiles waits for it
-		defer close(bought)
-		fault = w.makeRoom(ctx, contents, groups)
-	}()
-	waitForRoom := func(ctx context.Context, blob shard.BlobID) error {
-		<-bought
-		if fault != nil || w.bucket.cfg.Admit == nil {
-			return fault
-		}
-		return w.bucket.cfg.Admit(ctx, blob)
+// withPatchLocation returns the entries with a patch of the blob that carries them as their content; "" stands for
+// the whole blob.
+func withPatchLocation(entries []tree.Entry, patch string) []tree.Entry {
+	out := slices.Clone(entries)
+	for i := range out {
+		out[i].Content = tree.Location{Patch: patch}
 	}
-	group, storing := errgroup.WithContext(ctx)
-	group.SetLimit(filesAtOnce)
-	for _, c := range contents {
-		group.Go(func() error { return w.storeFile(storing, c, waitForRoom) })
-	}
-	err := group.Wait()
-	if <-bought; fault != nil { // the files have failed because of it
-		return fault
-	}
-	return err
-}
-
-// storeFile stores a large file. admit is called before anything is paid for it.
-func (w *bucketWrite) storeFile(ctx context.Context, c *pendingContent, admit func(context.Context, shard.BlobID) error) error {
-	changes, attributes, err := w.describeFile(c)
-	if err != nil {
-		return err
-	}
-	opt := client.FileOptions{StoreOptions: w.storeOptions(roleFile, attributes...)}
-	opt.Admit = admit
-	var r *client.FileResult
-	for try := 1; ; try++ {
-		r, err = w.sendFile(ctx, c, opt)
-		if !isRoomTaken(err) || try == roomTries {
-			break
-		}
-		if err := w.makeRoom(ctx, nil, nil); err != nil {
-			return err
-		}
-	}
-	if err != nil {
-		return fmt.Errorf("store %s: %w", c.entries[0].Path, err)
-	}
-	if len(attributes) == 0 || c.describedLater || r.Blob.AlreadyCertified { // an old certification does not cover new entries
-		w.mu.Lock()
-		w.late = append(w.late, withBlobLocation(c.entries, r.Blob.BlobID)...)
-		w.mu.Unlock()
-	}
-	encoded, err := encodedSize(w.params, r.Size)
-	w.recordStored(r.Blob, r.Cost, encoded, c.size, roleFile, changes)
-	return err
-}
-
-// sendFile stores the content of a large file. It encrypts the content unless the bucket is public.
-func (w *bucketWrite) sendFile(ctx context.Context, c *pendingContent, opt client.FileOptions) (*client.FileResult, error) {
-	in, err := c.openVerified()
-	if err != nil {
-		return nil, err
-	}
-	defer in.Close() //nolint:errcheck // read only
-	from := io.Reader(in)
-	size, err := w.about.encryptedSize(c.size)
-	if err == nil && w.contentRecipient() != nil {
-		from, err = w.sealStream(c, in)
-	}
-	if err != nil {
-		return nil, err
-	}
-	r, err := w.bucket.session.StoreFile(ctx, from, size, opt)
-	if w.contentRecipient() != nil && (err == nil || errors.Is(err, ErrChanged)) {
-		err = errors.Join(err, removeCache(w.headFile(c)))
-	}
-	return r, err
-}
-
-// describeFile returns the changes for a large file and the attributes that hold them. If the changes are too long
-// for attributes, it returns changes without entries.
-func (w *bucketWrite) describeFile(c *pendingContent) (changes []byte, attributes []ledger.Attribute, err error) {
-	for _, entries := range [][]tree.Entry{withPatchLocation(c.entries, ""), nil} {
-		if c.describedLater && entries != nil {
-			continue
-		}
-		if changes, err = newChanges(w.sequence, entries).AppendBinary(nil); err != nil {
-			return nil, nil, err
-		}
-		sealed, err := w.encryptContent(changes)
-		if err != nil {
-			return nil, nil, err
-		}
-		text := base64.RawStdEncoding.EncodeToString(sealed)
-		if len(text) > entryPieces*entryPiece {
-			continue
-		}
-		for i := 0; len(text) > 0; i++ {
-			n := min(len(text), entryPiece)
-			attributes = append(attributes, ledger.Attribute{Key: fmt.Sprintf("%s%02d", entryKeyPrefix, i), Value: text[:n]})
-			text = text[n:]
-		}
-		return changes, attributes, nil
-	}
-	return nil, nil, errors.New("bucket: the changes of no file are too long")
-}
-
-// storeQuilts stores quilts of small files. It tries again if another machine has used their room.
-func (w *bucketWrite) storeQuilts(ctx context.Context, groups []quiltBatch) error {
-	for try := 1; len(groups) > 0; try++ {
-		left, err := w.sendQuilts(ctx, groups)
-		if err != nil && (!isRoomTaken(err) || try == roomTries) {
-			return err
-		}
-		if groups = left; len(left) > 0 {
-			if err := w.makeRoom(ctx, nil, nil); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// sendQuilts stores quilts in shared transactions. It returns the quilts for which there was no room, with an error
-// for which isRoomTaken is true. If there is another error, it returns only that one.
-func (w *bucketWrite) sendQuilts(ctx context.Context, groups []quiltBatch) (left []quiltBatch, err error) {
-	var fault error      // why a quilt could not be built; this ends the loop
-	var changes [][]byte // of each quilt that was built
-	quilts := func(yield func(client.Item) bool) {
-		for _, g := range groups {
-			q, said, err := w.buildQuilt(g, true)
-			if err != nil {
-				fault = err
-				return
-			}
-			changes = append(changes, said)
-			if !yield(client.Item{Content: q.Stream(), Size: q.Size()}) {
-				return
-			}
-		}
-	}
-	var full error
-	i := 0
-	for o := range w.bucket.session.StoreMany(ctx, quilts, w.quiltOptions()) {
-		switch g := groups[i]; {
-		case o.Err == nil:
-			w.recordStored(o.Result, o.Result.Cost, o.Result.Encoded, g.bytes, roleChanges, changes[i])
-		case isRoomTaken(o.Err):
-			left, full = append(left, g), o.Err
-		case fault == nil:
-			fault = fmt.Errorf("store a quilt of %d files: %w", len(g.contents), o.Err)
-		}
-		i++
-	}
-	if fault != nil {
-		return nil, fault
-	}
-	return left, full
-}
-
-// buildQuilt returns the quilt of a batch, and its changes. If read is false, it does not read the files and returns
-// a quilt of the same size without their contents.
-func (w *bucketWrite) buildQuilt(g quiltBatch, read bool) (*quilt.Quilt, []byte, error) {
-	sources := make([]quilt.Source, 0, len(g.contents)+1)
-	entries := slices.Clone(g.loose)
-	for i, c := range g.contents {
-		source := quilt.Source{Identifier: strconv.Itoa(i + 1)}
-		if w.about.isPublic() { // other programs can find the file by its name
-			if path := c.entries[0].Path; quilt.CheckIdentifier(path) == nil {
-				source.Identifier = path
-			}
-			if t := c.entries[0].Type; t != "" {
-				source.Tags = map[string]string{"content-type": t}
-			}
-		}
-		if err := w.fillSource(&source, c, read); err != nil {
-			return nil, nil, err
-		}
-		sources = append(sources, source)
-		entries = append(entries, withPatchLocation(c.entries, source.Identifier)...)
-	}
-	changes, err := newChanges(w.sequence, entries).AppendBinary(nil)
-	if err != nil {
-		return nil, nil, err
-	}
-	sealed, err := w.encryptContent(changes)
-	if err != nil {
-		return nil, nil, err
-	}
-	q, err := quilt.New(w.params, append(sources, quilt.FromBytes(changesPatch, sealed)))
-	return q, changes, err
-}
-
-// fillSource sets the data and the size of a source. It encrypts the data unless the bucket is public. If read is
-// false, it sets only the size.
-func (w *bucketWrite) fillSource(source *quilt.Source, c *pendingContent, read bool) (err error) {
-	if !read {
-		source.Data = strings.NewReader("") // nobody reads it
-		source.Size, err = w.about.encryptedSize(c.size)
-		return err
-	}
-	data, err := c.readAll()
-	if err == nil {
-		data, err = w.encryptContent(data)
-	}
-	source.Data, source.Size = bytes.NewReader(data), int64(len(data))
-	return err
-}
-
-func (c *pendingContent) readAll() ([]byte, error) {
-	in, err := c.openVerified()
-	if err != nil {
-		return nil, err
-	}
-	defer in.Close() //nolint:errcheck // read only
-	return io.ReadAll(in)
+	return out
 }

@@ -43,6 +43,7 @@ type Net struct {
 
 	gateway *client.Session    // a peer of its own, behind the HTTP API
 	keeper  *bucketlife.Keeper // of the gateway's buckets; set with server
+	buckets *bucket.Opener     // of the HTTP API
 	server  *http.Server
 	serving sync.WaitGroup // the HTTP server and its background work
 
@@ -232,9 +233,10 @@ func (n *Net) serveAPI(life context.Context, listener net.Listener) error {
 		Session: n.gateway, Buckets: bucket.Config{Logger: n.log, Anchors: &bucket.Anchors{}}, Extend: true,
 		Say: func(text string) { n.log.WarnContext(life, "the end of a bucket", "notice", text) },
 	})
+	n.buckets = bucket.NewOpener(n.gateway, n.bucketConfig())
 	at, ok := listener.Addr().(*net.TCPAddr)
 	handler, err := httpapi.New(httpapi.Config{
-		Blobs: httpapi.Of(n.gateway), Proof: prove, Logger: n.log, LocalOnly: ok && at.IP.IsLoopback(), Buckets: bucket.NewOpener(n.gateway, n.bucketConfig()), Keys: keys,
+		Blobs: httpapi.Of(n.gateway), Proof: prove, Logger: n.log, LocalOnly: ok && at.IP.IsLoopback(), Buckets: n.buckets, Keys: keys,
 		Origins: strings.FieldsFunc(n.cfg.Origins, func(r rune) bool { return r == ',' }),
 		Publish: httpapi.Publishing{
 			Manage: true, Spill: space, Uploads: filepath.Join(dir, "uploads"), // its objects belong to anybody who tries it out
@@ -306,6 +308,7 @@ func (n *Net) Close() error {
 		}
 		n.stopUploads()
 		n.serving.Wait()
+		n.buckets.Close()
 	}
 	if n.gateway != nil {
 		faults = append(faults, n.gateway.Close())

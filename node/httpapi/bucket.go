@@ -160,6 +160,8 @@ func bucketProblem(err error) error {
 	case errors.Is(err, tree.ErrPath), errors.Is(err, fs.ErrInvalid):
 		fault := malformedProblem("%v", err)
 		return &fault
+	case errors.Is(err, bucket.ErrContested), errors.Is(err, bucket.ErrHandedOver):
+		return &problem{code: http.StatusConflict, status: statusFailedPrecond, reason: "BUCKET_NOT_ADOPTED", message: err.Error()}
 	case errors.Is(err, bucket.ErrEnded):
 		return &problem{code: http.StatusConflict, status: statusFailedPrecond, reason: "BUCKET_ENDED", message: err.Error()}
 	}
@@ -283,7 +285,15 @@ func (a *api) writableFile(r *http.Request, p *writePermit) (*bucket.Bucket, str
 		return nil, "", bucketProblem(err)
 	}
 	b, err := a.writableBucket(r, p, path)
-	return b, path, err
+	normal := tree.Normalize(path)
+	if normal == path || err == nil && b.StoredPath(path) == path {
+		return b, path, err
+	}
+	other, otherErr := a.writableBucket(r, p, normal) // the permit must be for the path that the file gets
+	if err != nil && (otherErr != nil || other.StoredPath(path) != normal) {
+		return nil, path, err
+	}
+	return other, path, otherErr
 }
 
 // writableBucket opens the bucket of the request's path if the client may change all files whose

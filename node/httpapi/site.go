@@ -174,6 +174,9 @@ const maxLinksFollowed = 10
 func (s *openSite) findFile(name string) (tree.Version, bool) {
 	for range maxLinksFollowed {
 		v, ok := s.files.Lookup(name)
+		if !ok { // publishing normalizes names
+			v, ok = s.files.Lookup(tree.Normalize(name))
+		}
 		if !ok || v.Kind != tree.Link {
 			return v, ok
 		}

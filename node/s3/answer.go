@@ -98,6 +98,10 @@ func toS3Error(err error) *s3error.Error {
 		return s3error.ErrIncompleteBody
 	case errors.As(err, &short) && short.Code == ledger.CodeNotFound: // another machine has deleted the bucket
 		return s3error.ErrNoSuchBucket
+	case errors.Is(err, bucket.ErrContested), errors.Is(err, bucket.ErrHandedOver), errors.Is(err, tree.ErrNewer):
+		return &s3error.Error{Code: "InvalidBucketState", Message: err.Error(), Status: http.StatusConflict}
+	case errors.As(err, &short) && short.Code == ledger.CodePoolChanged:
+		return s3error.ErrSlowDown
 	case errors.Is(err, bucket.ErrEnded):
 		return &s3error.Error{Code: "InvalidBucketState", Message: "The bucket has ended: " + err.Error(), Status: http.StatusConflict}
 	case errors.As(err, &short) && short.Code == ledger.CodeInsufficientFunds:

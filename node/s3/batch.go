@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/floe-storage/floe/node/bucket"
+	"github.com/floe-storage/floe/node/bucket/tree"
+	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/node/s3/s3error"
 )
 
@@ -90,7 +93,7 @@ func (u *uploadBatches) joinBatch(ctx context.Context, b *bucket.Bucket, upload 
 	defer u.mu.Unlock()
 	all := u.countLocked(b)
 	batch := u.open[b]
-	if batch != nil && batch.paths[upload.Path] { // the same object again: its changes must not be mixed
+	if batch != nil && batch.paths[tree.Normalize(upload.Path)] { // the same object again: its changes must not be mixed
 		u.closeLocked(batch)
 		batch = nil
 	}
@@ -105,7 +108,7 @@ func (u *uploadBatches) joinBatch(ctx context.Context, b *bucket.Bucket, upload 
 		go u.storeBatch(context.WithoutCancel(ctx), batch) // it ends by itself, and each caller waits for it
 	}
 	batch.uploads = append(batch.uploads, upload)
-	batch.paths[upload.Path] = true
+	batch.paths[tree.Normalize(upload.Path)] = true
 	batch.bytes += upload.Size
 	if n := len(batch.uploads); n >= all.most || n == maxBatch || batch.bytes >= 8*smallObject {
 		u.closeLocked(batch)
@@ -139,11 +142,13 @@ func (u *uploadBatches) storeBatch(ctx context.Context, batch *uploadBatch) {
 }
 
 // putSmall stores small changes with as few transactions as possible. That fails if another process uses the account at
-// the same time. The usual way takes longer and does not.
+// the same time. The usual way takes longer and does not. It is no way for a condition, which an attempt with an unknown
+// outcome may have made false.
 func putSmall(ctx context.Context, b *bucket.Bucket, uploads []bucket.Upload) (*bucket.Result, error) {
 	r, err := b.PutTogether(ctx, uploads, nil)
 	_, final := errors.AsType[*s3error.Error](err) // of a condition
-	if err == nil || final || ctx.Err() != nil || errors.Is(err, bucket.ErrEnded) {
+	mayBeStored := errors.Is(err, client.ErrUnavailable) && slices.ContainsFunc(uploads, func(u bucket.Upload) bool { return u.If != nil })
+	if err == nil || final || mayBeStored || ctx.Err() != nil || errors.Is(err, bucket.ErrEnded) {
 		return r, err
 	}
 	return b.Put(ctx, uploads, nil)

@@ -125,7 +125,7 @@ func (q *request) createBucket() error {
 		return err
 	}
 	opt := bucket.UsualOptions(network)
-	opt.Epochs = cmp.Or(g.cfg.Epochs, opt.Epochs)
+	opt.Epochs, opt.Retention = cmp.Or(g.cfg.Epochs, opt.Epochs), g.cfg.Retention
 	if !g.cfg.Renew {
 		opt.Monthly = 0
 	}

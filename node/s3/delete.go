@@ -64,6 +64,7 @@ func (q *request) deleteObjects() error {
 			answer.Errors = append(answer.Errors, deleteError{Key: o.Key, Code: e.Code, Message: e.Message})
 			continue
 		}
+		path = b.StoredPath(path)
 		if !paths[path] {
 			removals = append(removals, bucket.Upload{Entry: tree.Entry{Path: path, Kind: tree.Removed}, If: condition})
 		}

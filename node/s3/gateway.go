@@ -36,6 +36,8 @@ type Config struct {
 	Epochs uint32
 	// Renew lets the network keep new buckets paid from the account, if it can do that.
 	Renew bool
+	// Retention is for how long new buckets keep replaced and deleted objects; nil: for ever.
+	Retention *time.Duration
 	// Domains are names of this gateway, such as s3.example.org. Clients may then ask for a bucket at
 	// BUCKET.s3.example.org. Names below localhost always work.
 	Domains []string
@@ -75,8 +77,9 @@ func New(cfg Config) (*Gateway, error) {
 	}, nil
 }
 
-// Run deletes uploads that nobody finishes, until ctx ends.
+// Run deletes uploads that nobody finishes, until ctx ends. Then it ends the cleaning of buckets, too.
 func (g *Gateway) Run(ctx context.Context) error {
+	defer g.buckets.Close()
 	tick := time.NewTicker(time.Hour)
 	defer tick.Stop()
 	for {

@@ -96,11 +96,11 @@ func readEscape(text string) (byte, bool) {
 	return c, c < ' ' || c == 0x7f || c == '%' || c == '.'
 }
 
-// keyOf returns the key of an object. Letters with accents may have been written in another form than in the path.
-// The file then has the original key as a property.
+// keyOf returns the key of an object. If its path is normalized, letters with accents may have been written in another
+// form. The file then has the original key as a property.
 func keyOf(x tree.Entry) string {
 	if original := propertyOf(x, propertyKey); original != "" {
-		if path, err := pathOf(original); err == nil && path == x.Path {
+		if path, err := pathOf(original); err == nil && (path == x.Path || x.Normalized && tree.Normalize(path) == x.Path) {
 			return original
 		}
 	}

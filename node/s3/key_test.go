@@ -60,13 +60,17 @@ func TestRefusedKeys(t *testing.T) {
 	}
 }
 
-// macOS writes accents as letters of their own. The path has the usual form, and the key stays as it was sent.
+// macOS writes accents as letters of their own. The key stays as it was sent, also if the bucket normalizes its path.
 func TestAccents(t *testing.T) {
 	t.Parallel()
 	const sent, usual = "U\u0308bung", "\u00dcbung"
 	x, err := newEntry(sent, nil)
-	if err != nil || x.Path != usual || keyOf(x) != sent {
+	if err != nil || x.Path != sent || keyOf(x) != sent {
 		t.Errorf("got path %q and key %q, %v", x.Path, keyOf(x), err)
+	}
+	x.Path, x.Normalized = usual, true
+	if got := keyOf(x); got != sent {
+		t.Errorf("normalized: got key %q", got)
 	}
 	x.Path = "renamed"
 	if got := keyOf(x); got != "renamed" {

@@ -84,7 +84,7 @@ func newEntry(key string, h http.Header) (tree.Entry, error) {
 // setKey keeps the key as a property if it does not follow from the path.
 func setKey(x *tree.Entry, key string) error {
 	setProperty(x, propertyKey, "")
-	if keyOf(*x) != key {
+	if keyOf(*x) != key || tree.Normalize(key) != key { // a bucket of format 1 normalizes the path
 		setProperty(x, propertyKey, key)
 	}
 	if x.Check() != nil {

@@ -129,9 +129,10 @@ var rooms = map[string][]string{
 	"node/client/plain": {},
 	"node/bucket": {
 		"shard", "shard/bcs", "shard/manifest", "shard/quilt", "committee", "committee/ledger", "committee/ledgerrpc",
-		"access/envelope", "access/policy", "access/request", "durable", "node/bucket/tree", "node/client", "node/describe", "node/keyclient",
+		"access/envelope", "access/policy", "access/request", "durable", "internal/signedtext", "node/bucket/tree", "node/client", "node/describe", "node/keyclient",
 	},
-	"node/bucket/tree":       {"shard", "shard/bcs", "committee"},
+	"node/bucket/tree":       {"shard", "shard/bcs", "committee", "internal/signedtext"},
+	"internal/signedtext":    {},
 	"node/share/browsertest": {},
 	"node/share":             {},
 	"internal/storedbytes":   {},

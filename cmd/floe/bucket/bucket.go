@@ -60,6 +60,12 @@ func parseBucketPath(text string) (bucketPath, error) {
 	return p, nil
 }
 
+// findIn returns the place with its accents written as the bucket has them, if it has them in only one way.
+func (p bucketPath) findIn(b *bucket.Bucket) bucketPath {
+	p.path = b.Tree().Find(p.path)
+	return p
+}
+
 // joinName returns the path of a file with that name in the folder.
 func (p bucketPath) joinName(name string) string {
 	if p.path == "" {
@@ -106,7 +112,7 @@ func withOpenBucket(ctx context.Context, a *cli.App, n *connect.Flags, text stri
 		if err != nil {
 			return err
 		}
-		return do(ctx, b, p)
+		return do(ctx, b, p.findIn(b))
 	})
 }
 
@@ -145,7 +151,7 @@ account's key, or its 24 words, every file is found again on any machine.
 A private bucket is encrypted on this machine. Only how many files it has, their
 sizes and when they were written is public.`,
 		newCreateCommand(a), newListCommand(a), newExtendCommand(a), newShareCommand(a), newUnshareCommand(a),
-		newKeyCommand(a), newCleanCommand(a), newRenewCommand(a), newFundCommand(a), newLimitCommand(a), newDeleteCommand(a))
+		newKeyCommand(a), newCleanCommand(a), newKeepCommand(a), newAdoptCommand(a), newRenewCommand(a), newFundCommand(a), newLimitCommand(a), newDeleteCommand(a))
 }
 
 func newCreateCommand(a *cli.App) *cobra.Command {
@@ -252,7 +258,11 @@ Examples:
 				if err != nil {
 					return err
 				}
-				return printBuckets(ctx, a, s, all, ended...)
+				handedOver, err := listHandedOver(ctx, s, cfg)
+				if err != nil {
+					return err
+				}
+				return printBucketsAndOthers(ctx, a, s, all, otherBuckets{ended, handedOver})
 			})
 		},
 	}

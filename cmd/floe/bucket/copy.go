@@ -66,7 +66,7 @@ Examples:
 					return err
 				}
 				if up {
-					return copyUp(ctx, a, b, sources, p, deep, dry)
+					return copyUp(ctx, a, b, sources, p.findIn(b), deep, dry)
 				}
 				return copyDown(ctx, a, b, sources, target, deep, version)
 			})
@@ -104,7 +104,7 @@ func copyUp(ctx context.Context, a *cli.App, b *bucket.Bucket, sources []string,
 		if name := filepath.Base(source); into && name != "." && name != ".." && !strings.HasSuffix(source, "/") {
 			base = name + "/"
 		}
-		found, err := folderFiles(source, fileFilter{}, func(name string) string { return p.joinName(base + name) }, func(name, why string) {
+		found, err := folderFiles(source, fileFilter{}, func(name string) string { return b.StoredPath(p.joinName(base + name)) }, func(name, why string) {
 			left++
 			a.PrintNotice("left out %s: %s", cli.QuoteUnprintable(name), why)
 		})
@@ -185,6 +185,7 @@ func copyDown(ctx context.Context, a *cli.App, b *bucket.Bucket, sources []strin
 		if p.bucket != b.Name() {
 			return cli.WrongUsage(fmt.Errorf("%s is another bucket than %s", p.bucket, b.Name()), "copy from one bucket at a time")
 		}
+		p = p.findIn(b)
 		if p.path == "" || b.Tree().HasFolder(p.path) {
 			if !deep {
 				return cli.WrongUsage(fmt.Errorf("%v is a folder", p), "-r copies it with all that is in it")
@@ -339,6 +340,9 @@ Examples:
 			return cli.WrongUsage(errors.New("a bucket keeps its name"), "name a file or a folder in it")
 		}
 		now := b.Tree()
+		if found := to.findIn(b); found.path != p.path { // else only the accents are to be written in another way
+			to = found
+		}
 		if to.folder || now.HasFolder(to.path) {
 			to.path = to.joinName(path.Base(p.path))
 		}

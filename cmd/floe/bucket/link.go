@@ -37,7 +37,8 @@ func newFileLinkCommand(a *cli.App) *cobra.Command {
 without an account and without Floe. The browser decrypts the file: the key is in
 the link, after the #, and is never sent. It opens this file and no other.
 
-PATH is a file in a bucket. The link then works as long as the file is there.
+PATH is a file in a bucket. The link then works until the file is removed and
+cleaned. For that, a small file gets a copy in a blob of its own.
 With --until it ends after that day: an encrypted copy is stored, and the network
 keeps it no longer. So PATH can be a file on this machine, too.
 
@@ -134,6 +135,9 @@ func shareBucketFile(ctx context.Context, a *cli.App, o *shareOptions, b *bucket
 		return printLink(a, shareReport{URL: u.String()})
 	}
 	stored, err := b.StoredFile(ctx, v)
+	if errors.Is(err, bucket.ErrPacked) {
+		return cli.WithHint(err, "--until DAY shares a copy of your own")
+	}
 	if err != nil {
 		return err
 	}
@@ -141,7 +145,7 @@ func shareBucketFile(ctx context.Context, a *cli.App, o *shareOptions, b *bucket
 	if err != nil {
 		return err
 	}
-	return printLink(a, shareReport{URL: text})
+	return printLink(a, shareReport{URL: text, Cost: stored.Cost})
 }
 
 func shareLocalFile(ctx context.Context, a *cli.App, o *shareOptions, path string) error {

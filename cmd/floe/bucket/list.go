@@ -15,6 +15,7 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/connect"
 	"github.com/floe-storage/floe/committee"
+	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/bucket/tree"
 	"github.com/floe-storage/floe/node/client"
@@ -38,9 +39,41 @@ type bucketReport struct {
 	Monthly   uint64          `json:"monthly"`                   // FROST that a month may cost while it is renewed from the account; 0: it is not
 	Obstacle  string          `json:"renewalObstacle,omitempty"` // why that is not possible now
 	EndsSoon  bool            `json:"endsSoon"`
+
+	Standing  string       `json:"standing"`  // signed, unsigned or unconfirmed
+	Contested bool         `json:"contested"` // another bucket claims the name
+	Keep      string       `json:"keep"`      // for how long earlier versions stay
+	Files     *filesReport `json:"files"`     // null: they could not be read
 }
 
-func printBuckets(ctx context.Context, a *cli.App, s *client.Session, all []*bucket.Bucket, ended ...*bucket.EndedError) error {
+// filesReport says how much is in a bucket.
+type filesReport struct {
+	Count   int   `json:"count"`
+	Bytes   int64 `json:"bytes"`
+	Earlier int64 `json:"earlierBytes"` // of contents that only earlier versions have
+}
+
+// countFiles returns how much is in a bucket, or nil if that cannot be found out now.
+func countFiles(ctx context.Context, a *cli.App, b *bucket.Bucket) *filesReport {
+	if err := b.Refresh(ctx); err != nil {
+		a.PrintNotice("the files of bucket %s cannot be counted: %v", b.Name(), err)
+		return nil
+	}
+	files := b.Tree()
+	return &filesReport{files.Len(), files.Usage().Files, files.Usage().Earlier}
+}
+
+// otherBuckets are buckets of an account that it cannot use by their names.
+type otherBuckets struct {
+	Ended      []*bucket.EndedError `json:"ended,omitempty"`
+	HandedOver []handedOverReport   `json:"handedOver,omitempty"`
+}
+
+func printBuckets(ctx context.Context, a *cli.App, s *client.Session, all []*bucket.Bucket) error {
+	return printBucketsAndOthers(ctx, a, s, all, otherBuckets{})
+}
+
+func printBucketsAndOthers(ctx context.Context, a *cli.App, s *client.Session, all []*bucket.Bucket, others otherBuckets) error {
 	reports := make([]bucketReport, len(all))
 	for i, b := range all {
 		pool := b.Pool()
@@ -51,16 +84,25 @@ func printBuckets(ctx context.Context, a *cli.App, s *client.Session, all []*buc
 		reports[i] = bucketReport{
 			b.Name(), pool.Owner.String(), pool.ID, b.Public(), append([]string{}, b.Readers()...), pool.Size, pool.Used, pool.End,
 			life.Until, life.Balance, life.Month, life.MostPrice, life.Monthly, life.Obstacle, life.EndsSoon,
+			b.Standing().String(), b.Contested(), formatRetention(b.Retention()), countFiles(ctx, a, b),
 		}
 	}
 	if a.JSON {
 		return a.PrintJSON(struct {
-			Buckets []bucketReport       `json:"buckets"`
-			Ended   []*bucket.EndedError `json:"ended,omitempty"`
-		}{reports, ended})
+			Buckets []bucketReport `json:"buckets"`
+			otherBuckets
+		}{reports, others})
 	}
-	for _, e := range ended {
+	for _, e := range others.Ended {
 		a.PrintNotice("%v", e)
+	}
+	for _, h := range others.HandedOver {
+		a.PrintNotice("another account has handed over a bucket that it calls %s; if you want it: floe bucket adopt %v", h.Name, h.Pool)
+	}
+	for _, r := range reports {
+		if r.Contested {
+			a.PrintNotice("several buckets are called %s; if this one is the right one: floe bucket adopt %v", r.Name, r.Pool)
+		}
 	}
 	if len(all) == 0 {
 		a.PrintNotice("no buckets; floe bucket create NAME makes one")
@@ -71,7 +113,7 @@ func printBuckets(ctx context.Context, a *cli.App, s *client.Session, all []*buc
 		return err
 	}
 	w := tabwriter.NewWriter(a.Out, 0, 0, 2, ' ', 0)
-	cli.WriteRow(w, "BUCKET", "READERS", "USED", "A MONTH", "BALANCE", "UNTIL", "RENEWAL")
+	cli.WriteRow(w, "BUCKET", "READERS", "USED", "A MONTH", "BALANCE", "UNTIL", "RENEWAL", "FILES", "EARLIER")
 	for _, r := range reports {
 		readers := "you"
 		switch {
@@ -80,7 +122,11 @@ func printBuckets(ctx context.Context, a *cli.App, s *client.Session, all []*buc
 		case len(r.Readers) > 0:
 			readers = fmt.Sprintf("you and %d", len(r.Readers))
 		}
-		cli.WriteRow(w, r.Name, readers, cli.FormatSize(r.Used), cli.FormatWAL(r.Month)+" WAL", cli.FormatWAL(r.Balance)+" WAL", dates.FormatEpoch(r.Until), formatRenewal(r.Monthly, r.Obstacle))
+		files, earlier := "?", "?"
+		if r.Files != nil {
+			files, earlier = cli.FormatSize(uint64(r.Files.Bytes)), cli.FormatSize(uint64(r.Files.Earlier))
+		}
+		cli.WriteRow(w, r.Name, readers, cli.FormatSize(r.Used), cli.FormatWAL(r.Month)+" WAL", cli.FormatWAL(r.Balance)+" WAL", dates.FormatEpoch(r.Until), formatRenewal(r.Monthly, r.Obstacle), files, earlier)
 	}
 	return w.Flush()
 }
@@ -155,7 +201,7 @@ Examples:
 				if err != nil {
 					return err
 				}
-				found, err := filesAt(b.Tree(), p, deep)
+				found, err := filesAt(b.Tree(), p.findIn(b), deep)
 				if err != nil {
 					return err
 				}
@@ -241,7 +287,7 @@ Examples:
 		Args: cli.ExactArgs(1, "a file in a bucket"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withOpenBucket(cmd.Context(), a, &net, args[0], func(_ context.Context, b *bucket.Bucket, p bucketPath) error {
-				return printVersions(a, p, b.Tree().Versions(p.path))
+				return printVersions(a, p, b.Pool().ID, b.Tree().Versions(p.path))
 			})
 		},
 	}
@@ -254,16 +300,22 @@ type listedVersion struct {
 	Version int       `json:"version"` // 1 is the latest
 	Written time.Time `json:"written"`
 	Removed bool      `json:"removed"`
+	ID      string    `json:"id"`               // never changes
+	Height  uint64    `json:"height"`           // at which the ledger certified it
+	Writer  string    `json:"writer,omitempty"` // the account that has signed it
 	listedFile
 }
 
-func printVersions(a *cli.App, p bucketPath, versions []tree.Version) error {
+func printVersions(a *cli.App, p bucketPath, pool committee.ObjectID, versions []tree.Version) error {
 	if len(versions) == 0 {
 		return fmt.Errorf("%v: %w", p, fs.ErrNotExist)
 	}
 	listed := make([]listedVersion, len(versions))
 	for i, v := range versions {
-		listed[i] = listedVersion{i + 1, v.Written, v.Kind == tree.Removed, toListed(v)}
+		listed[i] = listedVersion{i + 1, v.Written, v.Kind == tree.Removed, fmt.Sprintf("%x", v.ID()), v.Height, "", toListed(v)}
+		if v.Verify(pool) {
+			listed[i].Writer = ledger.AddressOf(v.Writer[:]).String()
+		}
 	}
 	if a.JSON {
 		return a.PrintJSON(struct {

@@ -10,10 +10,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/bmatcuk/doublestar/v4"
+	"golang.org/x/text/unicode/norm"
 
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/node/bucket"
@@ -135,6 +137,24 @@ func openLocalFolder(dir string) (*localFolder, error) {
 		return nil, err
 	}
 	return &localFolder{root}, nil
+}
+
+// findName returns a normalized name with its accents written as the folder has them, as far as it has the name.
+func (l *localFolder) findName(name string) string {
+	if norm.NFD.IsNormalString(name) {
+		return name
+	}
+	found := "."
+	for part := range strings.SplitSeq(name, "/") {
+		if _, err := l.root.Lstat(filepath.FromSlash(path.Join(found, part))); err != nil {
+			children, _ := fs.ReadDir(l.root.FS(), found) // it may not exist yet
+			if i := slices.IndexFunc(children, func(c fs.DirEntry) bool { return tree.Normalize(c.Name()) == part }); i >= 0 {
+				part = children[i].Name()
+			}
+		}
+		found = path.Join(found, part)
+	}
+	return found
 }
 
 // partSuffix ends the names of incomplete files.

@@ -13,7 +13,7 @@ import (
 )
 
 // folderFiles leaves out links that lead out of the folder and names that a bucket cannot have, and gives the reason.
-// It finds all other files.
+// It finds all other files. This bucket normalizes names, so two files would have the same one.
 func TestFolderFiles(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS != "linux" {
@@ -43,7 +43,7 @@ func TestFolderFiles(t *testing.T) {
 		}
 	}
 	left := map[string]string{}
-	found, err := folderFiles(dir, fileFilter{}, func(name string) string { return name }, func(name, why string) { left[name] = why })
+	found, err := folderFiles(dir, fileFilter{}, tree.Normalize, func(name, why string) { left[name] = why })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func TestFolderFiles(t *testing.T) {
 	for _, u := range found {
 		names = append(names, u.Path)
 	}
-	if want := []string{"a.txt", "cafe\u0301", "inside"}; !slices.Equal(names, want) {
+	if want := []string{"a.txt", "caf\u00e9", "inside"}; !slices.Equal(names, want) {
 		t.Errorf("got %q, want %q", names, want)
 	}
 	rel, err := filepath.Rel(dir, long)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -148,29 +147,5 @@ Examples:
 	cmd.Flags().BoolVar(&mine, "mine", false, "print the recipient of your account")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
 	net.AddFlags(cmd, true)
-	return cmd
-}
-
-func newCleanCommand(a *cli.App) *cobra.Command {
-	var keep time.Duration
-	cmd := makeBucketCommand(a, &cobra.Command{
-		Use:   "clean BUCKET",
-		Short: "delete removed files and earlier versions for good",
-		Long: `clean deletes what no file of a bucket uses any more. Its room is there for new
-files then. What was removed or replaced a short time ago stays: another machine
-may be using it. So keep at least 13h, unless no other machine writes.
-
-Examples:
-  floe bucket clean photos
-  floe bucket clean photos --keep 720h`,
-	}, cli.ExactArgs(1, "a bucket"), []int{cli.ExitRefused}, func(ctx context.Context, _ *connect.Flags, b *bucket.Bucket, _ []string) error {
-		n, err := b.Clean(ctx, time.Now().Add(-keep))
-		if err != nil {
-			return err
-		}
-		a.PrintNotice("%s deleted", cli.FormatCount(n, "blob"))
-		return nil
-	})
-	cmd.Flags().DurationVar(&keep, "keep", 24*time.Hour, "how long earlier versions stay")
 	return cmd
 }

@@ -72,7 +72,7 @@ Examples:
 				if err != nil {
 					return err
 				}
-				return syncFolder(ctx, a, b, p, dir, up, w)
+				return syncFolder(ctx, a, b, p.findIn(b), dir, up, w)
 			})
 		},
 	}
@@ -137,7 +137,7 @@ func copyChanges(ctx context.Context, a *cli.App, b *bucket.Bucket, p bucketPath
 
 // syncUp copies the changes in a folder to a bucket. It returns how many files it left out.
 func syncUp(ctx context.Context, a *cli.App, b *bucket.Bucket, p bucketPath, dir string, w syncOptions) (left int, err error) {
-	found, err := folderFiles(dir, w.which, p.joinName, func(name, why string) {
+	found, err := folderFiles(dir, w.which, func(name string) string { return b.StoredPath(p.joinName(name)) }, func(name, why string) {
 		left++
 		a.PrintNotice("left out %s: %s", cli.QuoteUnprintable(name), why)
 	})
@@ -149,12 +149,8 @@ func syncUp(ctx context.Context, a *cli.App, b *bucket.Bucket, p bucketPath, dir
 	var changed []bucket.Upload
 	bytes := int64(0)
 	for _, u := range found {
-		clean, err := tree.CleanPath(u.Path)
-		if err != nil {
-			return left, err
-		}
-		here[clean] = true
-		if v, ok := now.Lookup(clean); !ok || !sameFile(v.Entry, u.Entry) {
+		here[u.Path] = true
+		if v, ok := now.Lookup(u.Path); !ok || !sameFile(v.Entry, u.Entry) {
 			changed = append(changed, u)
 			bytes += u.Size
 		}
@@ -225,7 +221,10 @@ func syncDown(ctx context.Context, a *cli.App, b *bucket.Bucket, p bucketPath, d
 		if !w.which.acceptsName(name) {
 			continue
 		}
-		there[name] = true
+		there[tree.Normalize(name)] = true // some file systems write accents in their own way
+		if v.Normalized {
+			name = folder.findName(name)
+		}
 		if folder.hasVersion(v, name) {
 			same++
 			continue
@@ -269,7 +268,7 @@ func removeLocal(a *cli.App, folder *localFolder, dir string, which fileFilter, 
 		}
 		name := filepath.ToSlash(rel)
 		clean, err := tree.CleanPath(name)
-		if err != nil || there[clean] || !which.acceptsName(name) {
+		if err != nil || there[tree.Normalize(clean)] || !which.acceptsName(name) {
 			return nil //nolint:nilerr // a name that no bucket can have is none of ours
 		}
 		removed++

@@ -15,6 +15,7 @@ import (
 	"github.com/floe-storage/floe/committee/light"
 	"github.com/floe-storage/floe/committee/proof"
 	"github.com/floe-storage/floe/node/admin"
+	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/node/devnet"
 	"github.com/floe-storage/floe/node/devnet/controls"
@@ -164,6 +165,10 @@ func ClassifyError(err error) (code int, hint string) {
 		code = ExitUsage
 	case errors.As(err, &refusal) && refusal.Code == ledger.CodeNotFound:
 		code, hint = ExitNotFound, "check the ID and the network: floe blob, storage, pool, stake and policy list show what an account has"
+	case errors.Is(err, bucket.ErrContested):
+		code, hint = ExitRefused, "floe bucket list shows both, and floe bucket adopt POOL chooses one"
+	case errors.Is(err, bucket.ErrHandedOver), errors.Is(err, bucket.ErrUnsigned):
+		code, hint = ExitRefused, "see floe bucket adopt --help"
 	case errors.As(err, &refusal), errors.Is(err, keyclient.ErrDenied):
 		code = ExitRefused
 	case errors.Is(err, keyclient.ErrUnavailable), errors.Is(err, keyclient.ErrNoKey):

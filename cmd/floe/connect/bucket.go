@@ -10,7 +10,7 @@ import (
 
 // BucketConfig returns the configuration for opening buckets: the folder for caches, and the owner.
 func BucketConfig(a *cli.App, n *Flags, owner string) (bucket.Config, error) {
-	cfg := bucket.Config{Logger: a.NewLogger()}
+	cfg := bucket.Config{Logger: a.NewLogger(), Warn: func(text string) { a.PrintNotice("%s", text) }}
 	dir := a.Getenv("XDG_CACHE_HOME")
 	if dir == "" {
 		dir, _ = os.UserCacheDir() // without this folder there is no cache

@@ -180,6 +180,7 @@ func (g *gateway) serve(ctx context.Context, a *cli.App) (err error) {
 		beside, gatherers = append(beside, keeper.Run), append(gatherers, keeper.Metrics())
 	}
 	g.cfg.Buckets = bucket.NewOpener(session, buckets)
+	defer g.cfg.Buckets.Close()
 	if g.cfg.Keys, err = keyclient.New(keyclient.Config{Host: session.Host, Ledger: session.Ledger}); err != nil {
 		return err
 	}

@@ -41,6 +41,8 @@ type s3Gateway struct {
 	epochs      uint32
 	renew       bool // new buckets are renewed from the account
 	noExtend    bool
+	keep        string         // --keep
+	retention   *time.Duration // of new buckets; nil: for ever
 	metrics     metricsFlags
 	domains     []string
 	refused     []string // access keys
@@ -79,6 +81,7 @@ Examples:
 	f.Uint32Var(&g.epochs, "epochs", 0, "pay new buckets for so many epochs, and extend none (default: half a year)")
 	f.BoolVar(&g.renew, "renew", false, "let the network keep new buckets paid from the account; see floe bucket renew")
 	f.BoolVar(&g.noExtend, "no-extend", false, noExtendUsage)
+	f.StringVar(&g.keep, "keep", "forever", "how long new buckets keep replaced and deleted objects, such as 7d; see floe bucket keep")
 	g.metrics.addFlags(cmd)
 	f.StringSliceVar(&g.domains, "domain", nil, "name of this gateway, such as s3.example.org: clients may then ask for BUCKET.s3.example.org")
 	f.StringSliceVar(&g.refused, "refuse-key", nil, "access key that was lost, and is refused from now on (may be given again)")
@@ -103,6 +106,11 @@ func (g *s3Gateway) checkFlags() error {
 			return cli.WrongUsage(fmt.Errorf("--refuse-key: %w", err), "floe s3 keys prints what an access key looks like")
 		}
 	}
+	keep, err := cli.ParseRetention(g.keep)
+	if err != nil {
+		return err
+	}
+	g.retention = &keep
 	return g.metrics.check()
 }
 
@@ -220,7 +228,7 @@ func (g *s3Gateway) newGateway(a *cli.App, session *client.Session) (*s3.Gateway
 	keeper := newKeeper(a, session, &buckets, g.epochs == 0 && !g.noExtend)
 	objects, err := s3.New(s3.Config{
 		Session: session, Keys: keys, Spill: space, Uploads: filepath.Join(g.state, "uploads"), Buckets: buckets, Epochs: g.epochs,
-		Renew: g.renew, Domains: g.domains, Logger: log,
+		Renew: g.renew, Retention: g.retention, Domains: g.domains, Logger: log,
 	})
 	return objects, keeper, err
 }

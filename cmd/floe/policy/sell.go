@@ -8,7 +8,6 @@ import (
 	"math/bits"
 	"net/url"
 	"path"
-	"strconv"
 	"strings"
 	"time"
 
@@ -56,14 +55,7 @@ func parsePrice(text string) (uint64, error) {
 
 // parsePeriod parses a time such as 30d or 12h, and returns it in ms.
 func parsePeriod(text string) (uint64, error) {
-	const day = 24 * time.Hour
-	units := map[string]time.Duration{"d": day, "w": 7 * day, "y": 365 * day}
-	if i := len(text) - 1; i > 0 {
-		if n, err := strconv.ParseUint(text[:i], 10, 16); err == nil && n > 0 && units[text[i:]] > 0 {
-			return n * uint64(units[text[i:]].Milliseconds()), nil //nolint:gosec // positive
-		}
-	}
-	d, err := time.ParseDuration(text)
+	d, err := cli.ParsePeriod(text)
 	if err != nil || d < time.Second {
 		return 0, cli.WrongUsage(fmt.Errorf("%q is no period", text), "such as 30d, 12h or 1y")
 	}

@@ -8,24 +8,37 @@
 //   - changes: entries that were written together.
 //   - record: changes, with the blob that carries them and the height at which the
 //     ledger certified that blob.
+//   - checkpoint: the records up to a height in one blob, less the versions that
+//     are no longer kept.
 //
 // # How it works
 //
-// The blobs of a bucket alone define what is in it. Records are ordered by the height of their certification, then by
-// the number that their writer gave them. The last entry for a path counts; those before it are earlier versions. So
+// The blobs of a bucket alone define what is in it: its latest checkpoint, and the records after that. Records are in the
+// order in which the ledger certified them. The last entry for a path counts; those before it are earlier versions. So
 // everybody who reads the same blobs sees the same tree.
 //
 // # Canonical bytes
 //
-//	changes   01 ‖ u64 sequence ‖ u64 time ‖ ULEB count ‖ entry…   in the order of their paths
-//	entry     text path ‖ u8 kind ‖ the fields of the kind
-//	file      u64 size ‖ u64 modified ‖ bool executable ‖ text type ‖ ULEB count ‖ (text key ‖ text value)…
-//	          ‖ 32 bytes SHA-256 of the content ‖ location
-//	link      u64 modified ‖ text target
-//	removed   nothing
-//	location  32 bytes blob ID, zero for the blob that carries the changes ‖ text patch, empty for the whole blob
+//	changes     02 ‖ u64 sequence ‖ u64 time ‖ 32 bytes writer's key ‖ ULEB count ‖ entry…   in the order of their paths
+//	entry       statement ‖ 64 bytes signature ‖ location, of a file
+//	statement   text path ‖ u8 kind ‖ bool normalized ‖ the fields of the kind ‖ ULEB count ‖ (u16 tag ‖ bytes)…
+//	file        u64 size ‖ modified ‖ bool executable ‖ text type ‖ ULEB count ‖ (text key ‖ text value)…
+//	            ‖ 32 bytes SHA-256 of the content
+//	link        modified ‖ text target
+//	removed     nothing
+//	modified    i64 seconds since 1970 ‖ u32 nanoseconds
+//	location    32 bytes blob ID, zero for the blob that carries the changes ‖ text patch, empty for the whole blob
+//	checkpoint  02 ‖ u64 height ‖ u64 sequence ‖ ULEB count ‖ 32 bytes spare blob ID… ‖ ULEB count ‖ (u64 height ‖ bytes changes)…
 //
-// Times are nanoseconds since 1970 as a signed number.
+// The time of changes is in nanoseconds since 1970, as a signed number.
+//
+// The writer signs each entry by itself, without its location: see [Changes.Statement]. So a version keeps its ID and its
+// signature when its content is repacked or its neighbors are dropped, and it can be shown without showing another one.
+//
+// The format grows by new kinds and by tagged fields: see [Extra]. What a program does not know, it keeps or refuses.
+//
+// Format 1 begins with 01. It has no writer, signatures, tagged fields or flag "normalized": all its paths are in
+// Unicode's form NFC. Its "modified" is nanoseconds since 1970.
 //
 // # Invariants
 //

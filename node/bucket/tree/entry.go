@@ -1,16 +1,13 @@
 package tree
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 	"unicode/utf8"
 
 	"github.com/floe-storage/floe/shard"
-	"github.com/floe-storage/floe/shard/bcs"
 )
 
 // Limits of an entry.
@@ -20,11 +17,16 @@ const (
 	MaxType       = 255     // bytes of a content type
 	MaxProperties = 64
 	MaxProperty   = 2048 // bytes of a key or value
-	format        = 1
+	MaxExtras     = 16
+	MaxExtra      = 4096     // bytes of a value
+	MaxChanges    = 64 << 20 // bytes of the changes of one blob
 )
 
 // ErrMalformed says that bytes are not the changes of a bucket.
 var ErrMalformed = errors.New("tree: malformed changes")
+
+// ErrNewer says that a later program has written something that this one does not know. It matches [ErrMalformed].
+var ErrNewer = fmt.Errorf("%w: a later version of Floe has written them, so update this one", ErrMalformed)
 
 // Kind is the kind of an entry.
 type Kind uint8
@@ -39,6 +41,13 @@ const (
 
 // Property is a key and a value that a user or program has attached to a file.
 type Property struct{ Key, Value string }
+
+// Extra is a tagged field of an entry. A program keeps a field with an even tag that it does not know. One with an odd tag
+// changes what the entry means, so the program refuses the bucket. No tag is in use yet.
+type Extra struct {
+	Tag   uint16
+	Value string
+}
 
 // Location says where the content of a file is.
 type Location struct {
@@ -58,6 +67,11 @@ type Entry struct {
 	Hash       [32]byte   // SHA-256 of the content; of a File
 	Content    Location   // of a File
 	Target     string     // of a Link
+	// Normalized says that the path was brought into Unicode's form NFC when it was stored, as format 1 does. The entry
+	// then answers to every form of its path.
+	Normalized bool
+	Extras     []Extra  // in the order of their tags
+	Signature  [64]byte // by the writer of the changes; zero in format 1
 }
 
 // Changes are entries that were written together, each for a different path.
@@ -66,106 +80,23 @@ type Changes struct {
 	Sequence uint64
 	Time     time.Time // by the writer's clock
 	Entries  []Entry
+	Writer   [32]byte // the public key of the account that has signed the entries; zero: the changes have format 1
 }
 
-// AppendBinary appends the canonical form to b. It sorts the entries by path.
-func (c *Changes) AppendBinary(b []byte) ([]byte, error) {
-	slices.SortFunc(c.Entries, func(x, y Entry) int { return cmp.Compare(x.Path, y.Path) })
-	e := bcs.NewEncoder(b)
-	e.U8(format)
-	e.U64(c.Sequence)
-	e.U64(uint64(c.Time.UnixNano()))
-	e.Count(len(c.Entries))
-	for i := range c.Entries {
-		c.Entries[i].encode(e)
-	}
-	return e.Data(), nil
+// Equal reports whether two entries of a path are the same for readers, wherever their contents are.
+func (x *Entry) Equal(o *Entry) bool {
+	return x.Kind == o.Kind && x.Hash == o.Hash && x.Size == o.Size && x.Target == o.Target && x.Type == o.Type && x.Executable == o.Executable &&
+		x.Modified.Equal(o.Modified) && slices.Equal(x.Properties, o.Properties) && slices.Equal(x.Extras, o.Extras)
 }
-
-func (x *Entry) encode(e *bcs.Encoder) {
-	e.String(x.Path)
-	e.U8(uint8(x.Kind))
-	switch x.Kind {
-	case File:
-		e.U64(uint64(x.Size))
-		e.U64(uint64(x.Modified.UnixNano()))
-		e.Bool(x.Executable)
-		e.String(x.Type)
-		e.Count(len(x.Properties))
-		for _, p := range x.Properties {
-			e.String(p.Key)
-			e.String(p.Value)
-		}
-		e.Fixed(x.Hash[:])
-		e.Fixed(x.Content.Blob[:])
-		e.String(x.Content.Patch)
-	case Link:
-		e.U64(uint64(x.Modified.UnixNano()))
-		e.String(x.Target)
-	default: // a removed path has no more fields
-	}
-}
-
-// ParseChanges reads the canonical form. Its error is an [ErrMalformed].
-func ParseChanges(b []byte) (*Changes, error) {
-	d := bcs.NewDecoder(b)
-	if v := d.U8(); v != format && d.Err() == nil {
-		return nil, fmt.Errorf("%w: format %d is newer than this program", ErrMalformed, v)
-	}
-	c := &Changes{Sequence: d.U64(), Time: readTime(d)}
-	const leastEntry = 3 // a path of one byte with its length, and a kind
-	c.Entries = make([]Entry, d.Count(MaxEntries, leastEntry))
-	for i := range c.Entries {
-		c.Entries[i].decode(d)
-		if d.Err() == nil && i > 0 && c.Entries[i-1].Path >= c.Entries[i].Path {
-			d.Fail("paths are not in order")
-		}
-	}
-	if err := d.Finish(); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
-	}
-	return c, nil
-}
-
-func (x *Entry) decode(d *bcs.Decoder) {
-	x.Path = strings.Clone(d.String(MaxPath))
-	x.Kind = Kind(d.Variant(int(kinds)))
-	if path, err := CleanPath(x.Path); d.Err() == nil && (err != nil || path != x.Path) {
-		d.Fail("a path is not clean")
-	}
-	switch x.Kind {
-	case File:
-		x.Size = int64(d.U64())
-		if x.Size < 0 {
-			d.Fail("a size is negative")
-		}
-		x.Modified = readTime(d)
-		x.Executable = d.Bool()
-		x.Type = strings.Clone(d.String(MaxType))
-		if n := d.Count(MaxProperties, 2); n > 0 {
-			x.Properties = make([]Property, n)
-		}
-		for i := range x.Properties {
-			x.Properties[i] = Property{strings.Clone(d.String(MaxProperty)), strings.Clone(d.String(MaxProperty))}
-		}
-		d.Fixed(x.Hash[:])
-		d.Fixed(x.Content.Blob[:])
-		x.Content.Patch = strings.Clone(d.String(MaxPath))
-	case Link:
-		x.Modified = readTime(d)
-		x.Target = strings.Clone(d.String(MaxTarget))
-	default: // a removed path has no more fields
-	}
-}
-
-func readTime(d *bcs.Decoder) time.Time { return time.Unix(0, int64(d.U64())) }
 
 // Check returns an error if the format cannot hold the entry. Call it before storing anything for the entry.
 func (x *Entry) Check() error {
-	if path, err := CleanPath(x.Path); err != nil || path != x.Path {
-		return cmp.Or(err, fmt.Errorf("%w: %q is not in its usual form", ErrPath, shortenPath(x.Path)))
+	if _, err := CleanPath(x.Path); err != nil {
+		return err
 	}
 	switch {
+	case x.Kind >= kinds:
+		return fmt.Errorf("%s: there is no kind %d", x.Path, x.Kind)
 	case x.Kind == Link && (x.Target == "" || len(x.Target) > MaxTarget || !utf8.ValidString(x.Target)):
 		return fmt.Errorf("%s: the target of a link must be UTF-8 text of 1 to %d bytes", x.Path, MaxTarget)
 	case !utf8.ValidString(x.Type):

@@ -3,6 +3,8 @@ package tree
 import (
 	"slices"
 	"strings"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // Child is a file, a link or a folder in a folder.
@@ -20,32 +22,58 @@ func (t *Tree) Children(folder string) ([]Child, bool) {
 		prefix = ""
 	}
 	var out []Child
-	for at := t.searchPaths(prefix); at < len(t.paths) && strings.HasPrefix(t.paths[at], prefix); {
-		path := t.paths[at]
-		name, _, inside := strings.Cut(path[len(prefix):], "/")
-		if inside {
-			out = append(out, Child{Name: name, Folder: true})
-			at = t.searchPaths(prefix + name + "0") // the first text after all that start with name/
-			continue
-		}
-		if at++; !t.HasFolder(path) {
-			v, _ := t.Lookup(path)
-			out = append(out, Child{Name: name, Version: v})
+	page := t.List(Query{Prefix: prefix, Delimiter: "/"})
+	for _, group := range page.Groups {
+		out = append(out, Child{Name: group[len(prefix) : len(group)-1], Folder: true})
+	}
+	for _, v := range page.Files {
+		if !t.HasFolder(v.Path) {
+			out = append(out, Child{Name: v.Path[len(prefix):], Version: v})
 		}
 	}
 	slices.SortFunc(out, func(a, b Child) int { return strings.Compare(a.Name, b.Name) })
-	out = slices.CompactFunc(out, func(a, b Child) bool { return a.Name == b.Name })
 	return out, folder == "" || len(out) > 0
 }
 
 // HasFolder reports whether there are files below a path.
 func (t *Tree) HasFolder(path string) bool {
-	at := t.searchPaths(path + "/")
-	return at < len(t.paths) && strings.HasPrefix(t.paths[at], path+"/")
+	first := t.firstFrom(path + "/")
+	return first != nil && strings.HasPrefix(first.entry.Path, path+"/")
 }
 
-// searchPaths returns the index of the first path that does not sort before a text.
-func (t *Tree) searchPaths(text string) int {
-	at, _ := slices.BinarySearch(t.paths, text)
-	return at
+// Find returns the path that a person means, who cannot see how letters with accents are written. Each part of the result
+// is as given if the tree has a file or folder of that name, now or earlier. Otherwise it is the only name in its folder
+// that looks the same, if there is one.
+func (t *Tree) Find(path string) string {
+	if norm.NFC.IsNormalString(path) && norm.NFD.IsNormalString(path) {
+		return path
+	}
+	found := ""
+	for part := range strings.SplitSeq(path, "/") {
+		found += t.findName(found, part) + "/"
+	}
+	return strings.TrimSuffix(found, "/")
+}
+
+// findName is Find for one name in the folder with a prefix. Names that are there now come before earlier ones.
+func (t *Tree) findName(prefix, name string) string {
+	wanted := Normalize(name)
+	for _, index := range []*pathIndex{t.present, t.all} {
+		var alike []string
+		index.AscendGreaterOrEqual(pathItem{path: prefix}, func(item pathItem) bool {
+			rest, inside := strings.CutPrefix(item.path, prefix)
+			child, _, _ := strings.Cut(rest, "/")
+			if inside && !slices.Contains(alike, child) && Normalize(child) == wanted {
+				alike = append(alike, child)
+			}
+			return inside
+		})
+		if len(alike) == 1 {
+			return alike[0]
+		}
+		if len(alike) > 1 {
+			break
+		}
+	}
+	return name
 }

@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// At returns the tree as it was at a height, as far as its blobs have not been deleted since.
+// At returns the tree as it was at a height, as far as its versions have not been dropped since.
 func (t *Tree) At(height uint64) *Tree {
-	return New(slices.DeleteFunc(slices.Clone(t.records), func(r Record) bool { return r.Height > height }))
+	records := slices.DeleteFunc(t.sortedRecords(), func(r *Record) bool { return r.Height > height })
+	return emptyTree(t.fromCheckpoint).apply(records)
 }
 
 // Change is what one block of the ledger has changed.
@@ -22,7 +23,7 @@ type Change struct {
 
 // History returns the changes that can still be read, the latest first.
 func (t *Tree) History() (all []Change) {
-	for _, r := range slices.Backward(t.records) { // the latest comes last
+	for _, r := range slices.Backward(t.sortedRecords()) { // the latest comes last
 		if len(all) == 0 || all[len(all)-1].Height != r.Height {
 			all = append(all, Change{Height: r.Height, Time: r.Changes.Time})
 		}
@@ -42,7 +43,7 @@ func (t *Tree) History() (all []Change) {
 func (t *Tree) Differences(earlier *Tree) []Entry {
 	var out []Entry
 	for v := range earlier.WithPrefix("") {
-		if now, ok := t.Lookup(v.Path); !ok || !now.sameAs(&v) {
+		if now, ok := t.Lookup(v.Path); !ok || !now.Equal(&v.Entry) {
 			out = append(out, v.Entry)
 		}
 	}
@@ -53,12 +54,6 @@ func (t *Tree) Differences(earlier *Tree) []Entry {
 	}
 	slices.SortFunc(out, func(a, b Entry) int { return cmp.Compare(a.Path, b.Path) })
 	return out
-}
-
-// sameAs reports whether two versions of a path are equal for readers.
-func (v *Version) sameAs(o *Version) bool {
-	return v.Kind == o.Kind && v.Hash == o.Hash && v.Size == o.Size && v.Target == o.Target && v.Type == o.Type && v.Executable == o.Executable &&
-		v.Modified.Equal(o.Modified) && slices.Equal(v.Properties, o.Properties)
 }
 
 // ResolveTarget returns the path in the bucket to which a link leads. It is "" if the link leads out of the bucket.

@@ -23,12 +23,17 @@ type Page struct {
 }
 
 // List returns the files that a query selects.
-func (t *Tree) List(q Query) Page {
-	s := q.Select(t.paths)
-	p := Page{Groups: s.Groups, Next: s.Next}
-	for _, at := range s.Names {
-		p.Files = append(p.Files, t.versionAt(t.said[t.latest[at]]))
+func (t *Tree) List(q Query) (p Page) {
+	var at *history
+	seek := func(text string) (string, bool) {
+		at = t.firstFrom(text)
+		if at == nil {
+			return "", false
+		}
+		return at.entry.Path, true
 	}
+	next := func() (string, bool) { return seek(at.entry.Path + "\x00") }
+	p.Groups, p.Next = q.walk(seek, next, func() { p.Files = append(p.Files, at.version()) })
 	return p
 }
 
@@ -40,42 +45,52 @@ type Selection struct {
 }
 
 // Select returns which names a query selects. They must be sorted, UTF-8 and not empty.
-func (q Query) Select(names []string) Selection {
-	var s Selection
-	last := ""
-	search := func(text string) int {
-		at, _ := slices.BinarySearch(names, text)
-		return at
-	}
-	for at := search(max(q.Prefix, q.After)); at < len(names); {
-		rest, ok := strings.CutPrefix(names[at], q.Prefix)
-		if !ok {
-			break
+func (q Query) Select(names []string) (s Selection) {
+	at := 0
+	moveTo := func(to int) (string, bool) {
+		at = to
+		if at == len(names) {
+			return "", false
 		}
-		name, group := names[at], false
-		if i := strings.Index(rest, q.Delimiter); q.Delimiter != "" && i >= 0 {
-			name, group = name[:len(q.Prefix)+i+len(q.Delimiter)], true
+		return names[at], true
+	}
+	seek := func(text string) (string, bool) {
+		to, _ := slices.BinarySearch(names, text)
+		return moveTo(to)
+	}
+	s.Groups, s.Next = q.walk(seek, func() (string, bool) { return moveTo(at + 1) }, func() { s.Names = append(s.Names, at) })
+	return s
+}
+
+// walk goes through sorted names. seek moves to the first name that does not sort before a text, and next to the following
+// one. walk calls take at each name that the query selects.
+func (q Query) walk(seek func(string) (string, bool), next func() (string, bool), take func()) (groups []string, after string) {
+	last, count := "", 0
+	for name, ok := seek(max(q.Prefix, q.After)); ok && strings.HasPrefix(name, q.Prefix); {
+		i := strings.Index(name[len(q.Prefix):], q.Delimiter)
+		isGroup := q.Delimiter != "" && i >= 0
+		if isGroup {
+			name = name[:len(q.Prefix)+i+len(q.Delimiter)]
 		}
 		if name > q.After {
-			if q.Limit > 0 && len(s.Names)+len(s.Groups) == q.Limit {
-				s.Next = last
-				break
+			if q.Limit > 0 && count == q.Limit {
+				return groups, last
 			}
 			last = name
-		}
-		if !group {
-			if name > q.After {
-				s.Names = append(s.Names, at)
+			count++
+			if isGroup {
+				groups = append(groups, name)
+			} else {
+				take()
 			}
-			at++
-			continue
 		}
-		if name > q.After {
-			s.Groups = append(s.Groups, name)
+		if isGroup {
+			name, ok = seek(afterPrefix(name))
+		} else {
+			name, ok = next()
 		}
-		at = search(afterPrefix(name))
 	}
-	return s
+	return groups, ""
 }
 
 // afterPrefix returns the first text that sorts after all texts with a prefix. The prefix must be UTF-8 and not

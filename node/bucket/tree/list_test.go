@@ -8,9 +8,16 @@ import (
 	"testing"
 )
 
+func pathsOf(t *Tree) (paths []string) {
+	for v := range t.WithPrefix("") {
+		paths = append(paths, v.Path)
+	}
+	return paths
+}
+
 // listNaively does the same as List, one path after the other.
 func listNaively(t *Tree, q Query) (names []string) {
-	for _, path := range t.paths {
+	for _, path := range pathsOf(t) {
 		rest, ok := strings.CutPrefix(path, q.Prefix)
 		if !ok {
 			continue
@@ -59,7 +66,7 @@ func TestListAgainstNaive(t *testing.T) {
 		want := listNaively(tree, q)
 		whole := tree.List(q)
 		if got := whole.names(); !slices.Equal(got, want) || whole.Next != "" {
-			t.Fatalf("seed %d: %+v of %q: got %q, want %q", seed, q, tree.paths, got, want)
+			t.Fatalf("seed %d: %+v of %q: got %q, want %q", seed, q, pathsOf(tree), got, want)
 		}
 		q.Limit = 1 + rng.IntN(4)
 		var got []string
@@ -72,7 +79,7 @@ func TestListAgainstNaive(t *testing.T) {
 			q.After = p.Next
 		}
 		if fmt.Sprint(got) != fmt.Sprint(want) {
-			t.Fatalf("seed %d: in pages %+v of %q: got %q, want %q", seed, q, tree.paths, got, want)
+			t.Fatalf("seed %d: in pages %+v of %q: got %q, want %q", seed, q, pathsOf(tree), got, want)
 		}
 	}
 	if pages < 3000 {

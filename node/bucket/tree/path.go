@@ -18,8 +18,11 @@ const reservedFolder = ".floe"
 // ErrPath says that a text is not a valid path for a file in a bucket.
 var ErrPath = errors.New("not a path in a bucket")
 
-// CleanPath returns the canonical form of a path. It normalizes letters with accents (NFC), so that the same name
-// finds a file on every system. The error is an [ErrPath] that says what is wrong with the text.
+// Normalize returns a path in Unicode's form NFC, in which format 1 keeps it.
+func Normalize(path string) string { return norm.NFC.String(path) }
+
+// CleanPath returns a text as a path. A path is its bytes: two ways to write a letter with an accent make two paths. The
+// error is an [ErrPath] that says what is wrong with the text.
 func CleanPath(text string) (string, error) {
 	refuse := func(why string) (string, error) { return "", fmt.Errorf("%w: %q %s", ErrPath, shortenPath(text), why) }
 	switch {
@@ -37,21 +40,19 @@ func CleanPath(text string) (string, error) {
 			return refuse("contains a control character")
 		}
 	}
-	path := norm.NFC.String(text)
-	if len(path) > MaxPath {
-		return refuse(fmt.Sprintf("has %d bytes in its usual form, at most %d are possible", len(path), MaxPath))
-	}
-	for i, part := range strings.Split(path, "/") {
+	first := true
+	for part := range strings.SplitSeq(text, "/") {
 		switch {
 		case part == "":
 			return refuse("has an empty part")
 		case part == "." || part == "..":
 			return refuse("has a part that is " + part)
-		case i == 0 && part == reservedFolder:
+		case first && part == reservedFolder:
 			return refuse("is in " + reservedFolder + ", which is the bucket's own")
 		}
+		first = false
 	}
-	return path, nil
+	return text, nil
 }
 
 // shortenPath shortens a very long path for an error message.

@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"iter"
-	"math"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/google/btree"
 
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/shard"
@@ -16,149 +17,272 @@ import (
 
 // Record is the changes that one blob of a bucket holds.
 type Record struct {
-	Blob    shard.BlobID
+	Blob    shard.BlobID // zero in a checkpoint
 	Object  committee.ObjectID
 	Height  uint64 // of the block that certified it
 	Encoded uint64 // bytes of storage that the blob takes
 	Changes Changes
+	Number  uint64 // orders the records of one height; 0 if the ledger did not count them yet
 }
 
 // compareOrder orders records from the oldest to the latest.
 func (r *Record) compareOrder(o *Record) int {
-	return cmp.Or(cmp.Compare(r.Height, o.Height), cmp.Compare(r.Changes.Sequence, o.Changes.Sequence), bytes.Compare(r.Blob[:], o.Blob[:]))
+	return cmp.Or(
+		cmp.Compare(r.Height, o.Height), cmp.Compare(r.Number, o.Number),
+		cmp.Compare(r.Changes.Sequence, o.Changes.Sequence), bytes.Compare(r.Blob[:], o.Blob[:]),
+	)
 }
 
 // Version is an entry together with the record that holds it. Its Content always has a blob ID.
 type Version struct {
 	Entry
 
-	Written time.Time // by the clock of the writer
-	Height  uint64
-	record  int // index in Tree.records
+	Written  time.Time // by the clock of the writer
+	Height   uint64    // at which it was first certified
+	Writer   [32]byte  // see Changes
+	Sequence uint64    // see Changes
+}
+
+// history is a version of a path, and those before it. Trees share it, so it never changes.
+type history struct {
+	entry   *Entry
+	record  *Record
+	earlier *history // nil: there are none
+}
+
+func (h *history) version() Version {
+	c := &h.record.Changes
+	v := Version{Entry: *h.entry, Written: c.Time, Height: h.record.Height, Writer: c.Writer, Sequence: c.Sequence}
+	v.Content = h.location()
+	return v
+}
+
+func (h *history) location() Location {
+	at := h.entry.Content
+	if h.entry.Kind == File && at.Blob == (shard.BlobID{}) {
+		at.Blob = h.record.Blob
+	}
+	return at
+}
+
+type pathItem struct {
+	path   string
+	latest *history
+}
+
+type pathIndex = btree.BTreeG[pathItem]
+
+// storedContent is a content that present or earlier files have.
+type storedContent struct {
+	hash     [32]byte
+	file     *history  // the latest that has it
+	present  int       // files that have it now
+	replaced time.Time // when a file that had it was last replaced
+}
+
+// recordList is a record and those before it.
+type recordList struct {
+	record  *Record
+	earlier *recordList
+}
+
+// Usage says how much a tree has.
+type Usage struct {
+	Files    int64 // bytes of the present files
+	Present  int64 // bytes of their contents, each counted once
+	Earlier  int64 // bytes of the contents that only earlier versions have
+	Versions int   // present and earlier ones, and removals
+	// FirstReplaced is when the oldest earlier version was replaced or removed; zero: there is none.
+	FirstReplaced time.Time
 }
 
 // Tree is the files of a bucket, with their earlier versions.
 type Tree struct {
-	records []Record
-	said    []entryPosition // all entries, ordered by path and then by age, the latest last
-	paths   []string        // the paths that have a file or a link now, in order
-	latest  []int           // for each path, the index of its latest mention in said
+	all      *pathIndex // every path that has a version
+	present  *pathIndex // the paths that have a file or a link now
+	contents *btree.BTreeG[storedContent]
+	blobs    *btree.BTreeG[shard.BlobID] // of the records
+	records  *recordList
+	sequence uint64 // the highest so far
+	usage    Usage
 
-	findContents sync.Once
-	contents     map[[32]byte]storedContent // by hash
+	fromCheckpoint bool
+	cloning        sync.Mutex // held while the indexes are cloned
 }
 
-// storedContent is a present or earlier file that has a content. It is the one that is there longest.
-type storedContent struct {
-	entryPosition
-
-	replaced int32 // index of the record that has replaced the file; stillThere: none
-}
-
-const stillThere = math.MaxInt32
-
-// entryPosition points to an entry of a record.
-type entryPosition struct {
-	path          string
-	record, entry int32
+func emptyTree(fromCheckpoint bool) *Tree {
+	const degree = 16
+	byPath := func(a, b pathItem) bool { return a.path < b.path }
+	return &Tree{
+		all: btree.NewG(degree, byPath), present: btree.NewG(degree, byPath),
+		contents:       btree.NewG(degree, func(a, b storedContent) bool { return bytes.Compare(a.hash[:], b.hash[:]) < 0 }),
+		blobs:          btree.NewG(degree, func(a, b shard.BlobID) bool { return bytes.Compare(a[:], b[:]) < 0 }),
+		fromCheckpoint: fromCheckpoint,
+	}
 }
 
 // New builds the tree from records in any order. It keeps the slice and sorts it.
-func New(records []Record) *Tree {
+func New(records []Record) *Tree { return emptyTree(false).apply(sortRecords(records)) }
+
+// With returns the tree after more records, which must all be later than those that it has. That takes time for the new
+// entries only. With keeps the slice and sorts it.
+func (t *Tree) With(records []Record) *Tree {
+	if len(records) == 0 {
+		return t
+	}
+	t.cloning.Lock()
+	next := &Tree{
+		all: t.all.Clone(), present: t.present.Clone(), contents: t.contents.Clone(), blobs: t.blobs.Clone(),
+		records: t.records, sequence: t.sequence, usage: t.usage, fromCheckpoint: t.fromCheckpoint,
+	}
+	t.cloning.Unlock()
+	return next.apply(sortRecords(records))
+}
+
+func sortRecords(records []Record) []*Record {
 	slices.SortFunc(records, func(x, y Record) int { return x.compareOrder(&y) })
-	entries := 0
+	sorted := make([]*Record, len(records))
 	for i := range records {
-		entries += len(records[i].Changes.Entries)
+		sorted[i] = &records[i]
 	}
-	t := &Tree{records: records, said: make([]entryPosition, 0, entries)}
-	for i := range records {
-		for k := range records[i].Changes.Entries {
-			t.said = append(t.said, entryPosition{records[i].Changes.Entries[k].Path, int32(i), int32(k)})
-		}
-	}
-	slices.SortFunc(t.said, func(x, y entryPosition) int {
-		if c := strings.Compare(x.path, y.path); c != 0 {
-			return c
-		}
-		return cmp.Compare(x.record, y.record)
-	})
-	t.paths, t.latest = make([]string, 0, entries), make([]int, 0, entries)
-	for i, m := range t.said {
-		if last := i+1 == len(t.said) || t.said[i+1].path != m.path; last && t.entryAt(m).Kind != Removed {
-			t.paths, t.latest = append(t.paths, m.path), append(t.latest, i)
+	return sorted
+}
+
+// apply adds records to a tree that nobody else has yet.
+func (t *Tree) apply(records []*Record) *Tree {
+	for _, r := range records {
+		t.records, t.sequence = &recordList{r, t.records}, max(t.sequence, r.Changes.Sequence)
+		t.blobs.ReplaceOrInsert(r.Blob)
+		for i := range r.Changes.Entries {
+			t.addVersion(&history{entry: &r.Changes.Entries[i], record: r})
 		}
 	}
 	return t
 }
 
-func (t *Tree) entryAt(m entryPosition) *Entry { return &t.records[m.record].Changes.Entries[m.entry] }
-
-func (t *Tree) versionAt(m entryPosition) Version {
-	r := &t.records[m.record]
-	v := Version{Entry: *t.entryAt(m), Written: r.Changes.Time, Height: r.Height, record: int(m.record)}
-	if v.Kind == File && v.Content.Blob == (shard.BlobID{}) {
-		v.Content.Blob = r.Blob
-	}
-	return v
-}
-
-// histories yields all versions of each path, the latest last.
-func (t *Tree) histories() iter.Seq[[]Version] {
-	return func(yield func([]Version) bool) {
-		var versions []Version
-		for i, m := range t.said {
-			versions = append(versions, t.versionAt(m))
-			if i+1 < len(t.said) && t.said[i+1].path == m.path {
-				continue
-			}
-			if !yield(versions) {
-				return
-			}
-			versions = versions[:0]
+func (t *Tree) addVersion(h *history) {
+	item, written := pathItem{h.entry.Path, h}, h.record.Changes.Time
+	t.usage.Versions++
+	t.countContent(h, +1, written)
+	if old, replaces := t.all.ReplaceOrInsert(item); replaces {
+		h.earlier = old.latest
+		t.countContent(old.latest, -1, written)
+		if t.usage.FirstReplaced.IsZero() || written.Before(t.usage.FirstReplaced) {
+			t.usage.FirstReplaced = written
 		}
 	}
+	if h.entry.Kind == Removed {
+		t.present.Delete(item)
+	} else {
+		t.present.ReplaceOrInsert(item)
+	}
+}
+
+// countContent counts a version that begins (+1) or is replaced (-1) at a time.
+func (t *Tree) countContent(h *history, change int, at time.Time) {
+	if h.entry.Kind != File {
+		return
+	}
+	c, known := t.contents.Get(storedContent{hash: h.entry.Hash})
+	if known {
+		*t.bytesLike(c) -= c.file.entry.Size
+	}
+	if change > 0 {
+		c.hash, c.file = h.entry.Hash, h
+	} else {
+		c.replaced = at
+	}
+	c.present += change
+	*t.bytesLike(c) += c.file.entry.Size
+	t.usage.Files += int64(change) * h.entry.Size
+	t.contents.ReplaceOrInsert(c)
+}
+
+// bytesLike returns the sum in which a content counts.
+func (t *Tree) bytesLike(c storedContent) *int64 {
+	if c.present > 0 {
+		return &t.usage.Present
+	}
+	return &t.usage.Earlier
+}
+
+// sortedRecords returns all records, the latest last.
+func (t *Tree) sortedRecords() (all []*Record) {
+	for l := t.records; l != nil; l = l.earlier {
+		all = append(all, l.record)
+	}
+	slices.Reverse(all)
+	return all
+}
+
+// histories yields the latest version of each path that has one, in order.
+func (t *Tree) histories() iter.Seq[*history] {
+	return func(yield func(*history) bool) {
+		t.all.Ascend(func(item pathItem) bool { return yield(item.latest) })
+	}
+}
+
+// firstFrom returns the first present file or link whose path does not sort before a text, or nil.
+func (t *Tree) firstFrom(text string) (first *history) {
+	t.present.AscendGreaterOrEqual(pathItem{path: text}, func(item pathItem) bool {
+		first = item.latest
+		return false
+	})
+	return first
 }
 
 // Len returns the number of files and links.
-func (t *Tree) Len() int { return len(t.paths) }
+func (t *Tree) Len() int { return t.present.Len() }
+
+// Usage returns how much the tree has.
+func (t *Tree) Usage() Usage { return t.usage }
 
 // Sequence returns the sequence for the next changes.
-func (t *Tree) Sequence() uint64 {
-	last := uint64(0)
-	for i := range t.records {
-		last = max(last, t.records[i].Changes.Sequence)
+func (t *Tree) Sequence() uint64 { return t.sequence + 1 }
+
+// latestIn returns the latest version that answers to a path, or nil.
+func latestIn(index *pathIndex, path string) *history {
+	if item, ok := index.Get(pathItem{path: path}); ok {
+		return item.latest
 	}
-	return last + 1
+	if item, ok := index.Get(pathItem{path: Normalize(path)}); ok && item.latest.entry.Normalized {
+		return item.latest
+	}
+	return nil
 }
 
-// Lookup returns the file or link at a path. It returns false if there is none.
+// Lookup returns the file or link at a path. It returns false if there is none. The result has another form of the path if
+// it is [Entry.Normalized].
 func (t *Tree) Lookup(path string) (Version, bool) {
-	at, ok := slices.BinarySearch(t.paths, path)
-	if !ok {
+	h := latestIn(t.present, path)
+	if h == nil {
 		return Version{}, false
 	}
-	return t.versionAt(t.said[t.latest[at]]), true
+	return h.version(), true
 }
 
 // WithPrefix yields the files and links whose paths start with a prefix, in order.
 func (t *Tree) WithPrefix(prefix string) iter.Seq[Version] {
 	return func(yield func(Version) bool) {
-		for at := t.searchPaths(prefix); at < len(t.paths) && strings.HasPrefix(t.paths[at], prefix); at++ {
-			if !yield(t.versionAt(t.said[t.latest[at]])) {
-				return
-			}
-		}
+		t.present.AscendGreaterOrEqual(pathItem{path: prefix}, func(item pathItem) bool {
+			return strings.HasPrefix(item.path, prefix) && yield(item.latest.version())
+		})
 	}
 }
 
 // Versions returns all versions of a path that can still be read, the latest first. Do not modify them.
 func (t *Tree) Versions(path string) (versions []Version) {
-	at, _ := slices.BinarySearchFunc(t.said, path, func(m entryPosition, path string) int { return strings.Compare(m.path, path) })
-	for ; at < len(t.said) && t.said[at].path == path; at++ {
-		versions = append(versions, t.versionAt(t.said[at]))
+	for h := cmp.Or(latestIn(t.present, path), latestIn(t.all, path)); h != nil; h = h.earlier {
+		if versions == nil || t.hasContent(h) {
+			versions = append(versions, h.version())
+		}
 	}
-	slices.Reverse(versions)
 	return versions
+}
+
+// hasContent reports whether a version's content is still there. Without checkpoints, an entry can outlive it.
+func (t *Tree) hasContent(h *history) bool {
+	return h.entry.Kind != File || t.fromCheckpoint || t.blobs.Has(h.location().Blob)
 }
 
 // Stored returns a present or earlier file with a content, so that the same bytes need not be stored again. It
@@ -169,69 +293,9 @@ func (t *Tree) Stored(hash [32]byte, size int64) (Version, bool) {
 
 // StoredSince is like [Tree.Stored], but leaves out files that were removed or replaced before a time.
 func (t *Tree) StoredSince(hash [32]byte, size int64, since time.Time) (Version, bool) {
-	t.findContents.Do(func() {
-		t.contents = make(map[[32]byte]storedContent, len(t.said))
-		for i, m := range t.said {
-			x := t.entryAt(m)
-			if x.Kind != File {
-				continue
-			}
-			c := storedContent{m, stillThere}
-			if i+1 < len(t.said) && t.said[i+1].path == m.path {
-				c.replaced = t.said[i+1].record
-			}
-			if old, ok := t.contents[x.Hash]; !ok || c.replaced >= old.replaced {
-				t.contents[x.Hash] = c
-			}
-		}
-	})
-	c, ok := t.contents[hash]
-	if !ok || c.replaced != stillThere && t.records[c.replaced].Changes.Time.Before(since) {
+	c, ok := t.contents.Get(storedContent{hash: hash})
+	if !ok || c.present == 0 && c.replaced.Before(since) || !t.hasContent(c.file) {
 		return Version{}, false
 	}
-	v := t.versionAt(c.entryPosition)
-	return v, v.Size == size
-}
-
-// Unneeded returns the records whose blobs can be deleted without changing the tree. No file uses their content, and
-// their deletion does not bring an older entry back. It leaves out records with versions that were replaced after
-// before. Delete the blobs in the order in which they are returned, so that an interruption changes nothing.
-func (t *Tree) Unneeded(before time.Time) []Record {
-	needed := make([]bool, len(t.records))
-	position := make(map[shard.BlobID]int, len(t.records))
-	for i := range t.records {
-		position[t.records[i].Blob] = i
-	}
-	for versions := range t.histories() {
-		for i, v := range versions {
-			replaced := i+1 < len(versions) && versions[i+1].Written.Before(before)
-			if v.Kind == Removed || replaced {
-				continue
-			}
-			needed[v.record] = true
-			if at, ok := position[v.Content.Blob]; ok && v.Kind == File {
-				needed[at] = true // the content is in use, or was until recently
-			}
-		}
-	}
-	for again := true; again; {
-		again = false
-		for versions := range t.histories() {
-			last := versions[len(versions)-1]
-			if last.Kind != Removed || needed[last.record] {
-				continue
-			}
-			older := slices.ContainsFunc(versions[:len(versions)-1], func(v Version) bool { return needed[v.record] && v.Kind != Removed })
-			if older || !last.Written.Before(before) {
-				needed[last.record], again = true, true
-			}
-		}
-	}
-	var out []Record
-	for i := range t.records {
-		if !needed[i] {
-			out = append(out, t.records[i])
-		}
-	}
-	return out
+	return c.file.version(), c.file.entry.Size == size
 }

@@ -19,7 +19,7 @@ func TestCleanPath(t *testing.T) {
 	tests := []struct{ text, want, fault string }{
 		{"a.txt", "a.txt", ""},
 		{"2026/Übung 1/ß.txt", "2026/Übung 1/ß.txt", ""},
-		{"Cafe\u0301", "Caf\u00e9", ""}, // the same name as macOS writes it
+		{"Cafe\u0301", "Cafe\u0301", ""}, // as macOS writes it
 		{"12:30.log", "12:30.log", ""},
 		{"...", "...", ""},
 		{".floe2/a", ".floe2/a", ""},
@@ -56,6 +56,9 @@ func sample() *Changes {
 func TestChangesRoundTrip(t *testing.T) {
 	t.Parallel()
 	want := sample()
+	for i := range want.Entries {
+		want.Entries[i].Normalized = true
+	}
 	b, err := want.AppendBinary(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -94,8 +97,8 @@ func FuzzParseChanges(f *testing.F) {
 	})
 }
 
-// history returns random changes of a few paths, as if by several writers.
-func history(rng *rand.Rand, count int) []Record {
+// randomRecords returns random changes of a few paths, as if by several writers.
+func randomRecords(rng *rand.Rand, count int) []Record {
 	var records []Record
 	for i := range count {
 		r := Record{Blob: shard.BlobID{byte(i + 1)}, Height: uint64(rng.IntN(count)), Changes: Changes{Sequence: uint64(rng.IntN(5)), Time: time.Unix(int64(i), 0)}}
@@ -152,7 +155,7 @@ func TestTreeOfRandomHistories(t *testing.T) {
 	dropped := 0
 	for seed := range uint64(2000) {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		records := history(rng, 1+rng.IntN(20))
+		records := randomRecords(rng, 1+rng.IntN(20))
 		want := naive(records)
 		rng.Shuffle(len(records), func(i, j int) { records[i], records[j] = records[j], records[i] })
 		tree := New(slices.Clone(records))

@@ -89,7 +89,7 @@ func (f *Folder) listFiles(dir fs.FS) error {
 			leave(name, "it is neither a file nor a link to one in the folder")
 			return nil //nolint:nilerr // it is left out
 		}
-		clean, err := tree.CleanPath(name)
+		clean, err := tree.CleanPath(tree.Normalize(name)) // as links in pages have it, whatever the file system does
 		if err != nil {
 			leave(name, err.Error())
 			return nil // it is left out

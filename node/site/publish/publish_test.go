@@ -113,8 +113,8 @@ func TestPublish(t *testing.T) {
 		dir[fmt.Sprintf("many/%d.txt", i)] = file(fmt.Sprint("file ", i))
 	}
 	r, sent := publishFolder(t, s, "blog", dir)
-	if r.Changed != 308 || sent != 1 {
-		t.Errorf("%d files stored with %d transactions, want 308 with one", r.Changed, sent)
+	if r.Changed != 308 || sent != 3 { // the pool, its anchor, and the files
+		t.Errorf("%d files stored with %d transactions, want 308 with three", r.Changed, sent)
 	}
 	name := site.Name{Pool: r.Bucket.Pool().ID}
 	at := address(net, name)
