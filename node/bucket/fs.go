@@ -14,7 +14,7 @@ import (
 	"github.com/floe-storage/floe/node/bucket/tree"
 )
 
-// A Bucket is a file system. It follows links within the bucket. A folder exists as long as there are files in it.
+// A Bucket is a file system. It follows links within the bucket. A folder exists if it has an entry or files in it.
 // Methods without a context cannot be canceled.
 var (
 	_ fs.ReadDirFS  = (*Bucket)(nil)

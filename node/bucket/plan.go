@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/floe-storage/floe/node/bucket/tree"
@@ -32,6 +33,14 @@ func (s *bucketState) resolvePath(path string) (stored string, isNormalized bool
 		return v.Path, v.Normalized
 	}
 	return path, false
+}
+
+// lookUp returns the file or link at a path, or the folder if the path ends with a slash.
+func lookUp(t *tree.Tree, path string) (tree.Version, bool) {
+	if strings.HasSuffix(path, "/") {
+		return t.LookupFolder(path)
+	}
+	return t.Lookup(path)
 }
 
 // StoredPath returns the path that a file gets if it is put at a path. It differs in the form of its accents if the bucket
@@ -83,11 +92,14 @@ func (p *changePlan) resolvePaths(now *bucketState) error {
 		if err := u.Check(); err != nil {
 			return err
 		}
+		if strings.HasSuffix(u.Path, "/") && !now.about.isSigned() {
+			return fmt.Errorf("folder %s: %w", u.Path, ErrUnsigned)
+		}
 		u.Entry = storableEntry(u.Entry, now.about)
 		if u.If == nil {
 			continue
 		}
-		p.conditions[u.Path] = func(t *tree.Tree) error { return u.If(t.Lookup(u.Path)) }
+		p.conditions[u.Path] = func(t *tree.Tree) error { return u.If(lookUp(t, u.Path)) }
 		if err := p.conditions[u.Path](now.tree); err != nil {
 			return err
 		}
@@ -98,7 +110,7 @@ func (p *changePlan) resolvePaths(now *bucketState) error {
 // storableEntry returns an entry as readers will see it, with only the fields that its kind and the format have.
 func storableEntry(x tree.Entry, about *bucketDescription) tree.Entry {
 	if !about.isSigned() {
-		x.Extras = nil
+		x.Extras, x.Mode = nil, 0
 		if first := time.Unix(0, math.MinInt64); x.Modified.Before(first) {
 			x.Modified = first
 		} else if last := time.Unix(0, math.MaxInt64); x.Modified.After(last) {
@@ -109,6 +121,8 @@ func storableEntry(x tree.Entry, about *bucketDescription) tree.Entry {
 	switch x.Kind {
 	case tree.Link:
 		return tree.Entry{Path: x.Path, Kind: x.Kind, Normalized: x.Normalized, Extras: x.Extras, Modified: x.Modified, Target: x.Target}
+	case tree.Folder:
+		return tree.Entry{Path: x.Path, Kind: x.Kind, Extras: x.Extras, Modified: x.Modified, Mode: x.Mode}
 	case tree.Removed:
 		return tree.Entry{Path: x.Path, Kind: x.Kind, Normalized: x.Normalized, Extras: x.Extras}
 	default:
@@ -122,7 +136,7 @@ func storableEntry(x tree.Entry, about *bucketDescription) tree.Entry {
 func (p *changePlan) sortUploads(now *tree.Tree, since time.Time, isKept func(tree.Version) bool) {
 	fresh := map[[32]byte]*pendingContent{}
 	for _, u := range p.uploads {
-		if old, ok := now.Lookup(u.Path); ok && old.Equal(&u.Entry) && isKept(old) || !ok && u.Kind == tree.Removed {
+		if old, ok := lookUp(now, u.Path); ok && old.Equal(&u.Entry) && isKept(old) || !ok && u.Kind == tree.Removed {
 			p.result.Same++
 			continue
 		}

@@ -19,7 +19,7 @@ import (
 // ErrChanged says that a file changed while it was being stored. The bucket does not record such a file.
 var ErrChanged = errors.New("the file changed while it was stored")
 
-// Upload is a file or link to put into a bucket.
+// Upload is a file, link or folder to put into a bucket.
 type Upload struct {
 	// Entry has the path and the properties. [Bucket.Put] sets Content and, unless Hashed is true, Size and Hash.
 	tree.Entry
@@ -153,7 +153,8 @@ func (c *pendingChange) attempt(ctx context.Context) error {
 	return errors.Join(err, b.Refresh(ctx))
 }
 
-// Delete removes files from the bucket. Their contents stay as earlier versions until [Bucket.Clean] deletes them.
+// Delete removes files from the bucket, and the entries of folders whose paths end with a slash. Contents stay as earlier
+// versions until [Bucket.Clean] deletes them.
 // The error matches [fs.ErrNotExist] if a path has no file.
 func (b *Bucket) Delete(ctx context.Context, paths ...string) (*Result, error) {
 	now, err := b.refreshToChange(ctx)
@@ -162,7 +163,7 @@ func (b *Bucket) Delete(ctx context.Context, paths ...string) (*Result, error) {
 	}
 	removals := map[string]Upload{}
 	for _, path := range paths {
-		v, ok := now.tree.Lookup(path)
+		v, ok := lookUp(now.tree, path)
 		if !ok {
 			return nil, notExist(path)
 		}
@@ -209,7 +210,7 @@ func (b *Bucket) Move(ctx context.Context, paths map[string]string) (*Result, er
 func (b *Bucket) planMoves(ctx context.Context, now *bucketState, paths map[string]string) ([]Upload, error) {
 	sources, targets := map[string]tree.Version{}, map[string]Upload{}
 	for from, to := range paths {
-		old, ok := now.tree.Lookup(from)
+		old, ok := lookUp(now.tree, from)
 		if !ok {
 			return nil, notExist(from)
 		}

@@ -3,8 +3,8 @@
 // # Words
 //
 //   - path: the name of a file in a bucket, with slashes between folders.
-//   - entry: a statement about one path: a file with its content, a link, or that
-//     the path is removed.
+//   - entry: a statement about one path: a file with its content, a link, a folder, or
+//     that the path is removed.
 //   - changes: entries that were written together.
 //   - record: changes, with the blob that carries them and the height at which the
 //     ledger certified that blob.
@@ -21,10 +21,11 @@
 //
 //	changes     02 ‖ u64 sequence ‖ u64 time ‖ 32 bytes writer's key ‖ ULEB count ‖ entry…   in the order of their paths
 //	entry       statement ‖ 64 bytes signature ‖ location, of a file
-//	statement   text path ‖ u8 kind ‖ bool normalized ‖ the fields of the kind ‖ ULEB count ‖ (u16 tag ‖ bytes)…
+//	statement   text path ‖ u8 kind ‖ bool normalized ‖ the fields of the kind ‖ u16 mode ‖ ULEB count ‖ (u16 tag ‖ bytes)…
 //	file        u64 size ‖ modified ‖ bool executable ‖ text type ‖ ULEB count ‖ (text key ‖ text value)…
 //	            ‖ 32 bytes SHA-256 of the content
 //	link        modified ‖ text target
+//	folder      modified
 //	removed     nothing
 //	modified    i64 seconds since 1970 ‖ u32 nanoseconds
 //	location    32 bytes blob ID, zero for the blob that carries the changes ‖ text patch, empty for the whole blob
@@ -37,8 +38,8 @@
 //
 // The format grows by new kinds and by tagged fields: see [Extra]. What a program does not know, it keeps or refuses.
 //
-// Format 1 begins with 01. It has no writer, signatures, tagged fields or flag "normalized": all its paths are in
-// Unicode's form NFC. Its "modified" is nanoseconds since 1970.
+// Format 1 begins with 01. It has no writer, signatures, folders, modes, tagged fields or flag "normalized": all its paths
+// are in Unicode's form NFC. Its "modified" is nanoseconds since 1970.
 //
 // # Invariants
 //

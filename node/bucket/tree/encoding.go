@@ -71,11 +71,14 @@ func (x *Entry) encodeStatement(e *bcs.Encoder, signed bool) {
 	case Link:
 		writeModified(e, x.Modified, signed)
 		e.String(x.Target)
+	case Folder:
+		writeModified(e, x.Modified, signed)
 	default: // a removed path has no more fields
 	}
 	if !signed {
 		return
 	}
+	e.U16(uint16(x.Mode))
 	e.Count(len(x.Extras))
 	for _, extra := range x.Extras {
 		e.U16(extra.Tag)
@@ -178,20 +181,23 @@ func (d *changesDecoder) readEntry(x *Entry) {
 	x.Path = d.readText(MaxPath)
 	x.Kind = Kind(d.U8())
 	x.Normalized = !d.signed || d.Bool()
-	if _, err := CleanPath(x.Path); err != nil || x.Normalized && Normalize(x.Path) != x.Path {
-		d.Fail("a path is not clean")
-	}
 	switch x.Kind {
 	case File:
 		d.readFile(x)
 	case Link:
 		x.Modified = d.readModified()
 		x.Target = d.readText(MaxTarget)
+	case Folder:
+		x.Modified = d.readModified()
 	case Removed: // it has no more fields
 	default:
 		d.failAsNewer()
 	}
+	if x.checkPath() != nil || x.Normalized && Normalize(x.Path) != x.Path || x.isOfFolder() && !d.signed {
+		d.Fail("a path is not clean")
+	}
 	if d.signed {
+		x.Mode = Mode(d.U16())
 		x.Extras = d.readExtras()
 		d.Fixed(x.Signature[:])
 	}

@@ -3,7 +3,9 @@ package tree
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -36,11 +38,25 @@ const (
 	File Kind = iota
 	Link
 	Removed
+	// Folder keeps a folder with its time and mode, even if it is empty. Its path ends with a slash, also when it is removed.
+	// Only [Tree.Folders] and [Tree.LookupFolder] return it. Format 1 does not have it.
+	Folder
 	kinds
 )
 
 // Property is a key and a value that a user or program has attached to a file.
 type Property struct{ Key, Value string }
+
+// Mode is the Unix permission bits of a file or folder. The zero value says that they are not known.
+type Mode uint16
+
+const modeKnown Mode = 1 << 15
+
+// ModeOf returns the mode with the permissions of a file. It leaves out the bits that give a program more rights.
+func ModeOf(m fs.FileMode) Mode { return modeKnown | Mode(m.Perm()) }
+
+// Permissions returns the permissions, or false if they are not known.
+func (m Mode) Permissions() (fs.FileMode, bool) { return fs.FileMode(m).Perm(), m&modeKnown != 0 }
 
 // Extra is a tagged field of an entry. A program keeps a field with an even tag that it does not know. One with an odd tag
 // changes what the entry means, so the program refuses the bucket. No tag is in use yet.
@@ -70,6 +86,7 @@ type Entry struct {
 	// Normalized says that the path was brought into Unicode's form NFC when it was stored, as format 1 does. The entry
 	// then answers to every form of its path.
 	Normalized bool
+	Mode       Mode     // of a File or Folder; format 1 does not have it
 	Extras     []Extra  // in the order of their tags
 	Signature  [64]byte // by the writer of the changes; zero in format 1
 }
@@ -86,12 +103,27 @@ type Changes struct {
 // Equal reports whether two entries of a path are the same for readers, wherever their contents are.
 func (x *Entry) Equal(o *Entry) bool {
 	return x.Kind == o.Kind && x.Hash == o.Hash && x.Size == o.Size && x.Target == o.Target && x.Type == o.Type && x.Executable == o.Executable &&
-		x.Modified.Equal(o.Modified) && slices.Equal(x.Properties, o.Properties) && slices.Equal(x.Extras, o.Extras)
+		x.Mode == o.Mode && x.Modified.Equal(o.Modified) && slices.Equal(x.Properties, o.Properties) && slices.Equal(x.Extras, o.Extras)
+}
+
+// isOfFolder reports whether the entry keeps or removes a folder.
+func (x *Entry) isOfFolder() bool { return strings.HasSuffix(x.Path, "/") }
+
+func (x *Entry) checkPath() error {
+	path := x.Path
+	if x.Kind == Folder && !x.isOfFolder() {
+		return fmt.Errorf("%w: %q is a folder, and does not end with a slash", ErrPath, shortenPath(path))
+	}
+	if (x.Kind == Folder || x.Kind == Removed) && len(path) <= MaxPath {
+		path = strings.TrimSuffix(path, "/")
+	}
+	_, err := CleanPath(path)
+	return err
 }
 
 // Check returns an error if the format cannot hold the entry. Call it before storing anything for the entry.
 func (x *Entry) Check() error {
-	if _, err := CleanPath(x.Path); err != nil {
+	if err := x.checkPath(); err != nil {
 		return err
 	}
 	switch {

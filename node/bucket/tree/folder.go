@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -10,7 +11,7 @@ import (
 // Child is a file, a link or a folder in a folder.
 type Child struct {
 	Name    string  // the last part of the path
-	Folder  bool    // a folder, which exists because there are files in it
+	Folder  bool    // a folder, which has an entry or something in it
 	Version Version // of a file or link
 }
 
@@ -26,17 +27,38 @@ func (t *Tree) Children(folder string) ([]Child, bool) {
 	for _, group := range page.Groups {
 		out = append(out, Child{Name: group[len(prefix) : len(group)-1], Folder: true})
 	}
+	for v := range t.Folders(prefix) {
+		if name, _, _ := strings.Cut(v.Path[len(prefix):], "/"); name != "" {
+			out = append(out, Child{Name: name, Folder: true})
+		}
+	}
 	for _, v := range page.Files {
 		if !t.HasFolder(v.Path) {
 			out = append(out, Child{Name: v.Path[len(prefix):], Version: v})
 		}
 	}
 	slices.SortFunc(out, func(a, b Child) int { return strings.Compare(a.Name, b.Name) })
-	return out, folder == "" || len(out) > 0
+	out = slices.CompactFunc(out, func(a, b Child) bool { return a.Name == b.Name })
+	return out, folder == "" || t.HasFolder(folder)
 }
 
-// HasFolder reports whether there are files below a path.
+// Folders yields the entries of the kind [Folder] whose paths start with a prefix, in order.
+func (t *Tree) Folders(prefix string) iter.Seq[Version] { return versionsIn(t.folders, prefix) }
+
+// LookupFolder returns the entry of the kind [Folder] at a path, which ends with a slash. It returns false if there is none.
+func (t *Tree) LookupFolder(path string) (Version, bool) {
+	item, ok := t.folders.Get(pathItem{path: path})
+	if !ok {
+		return Version{}, false
+	}
+	return item.latest.version(), true
+}
+
+// HasFolder reports whether a path has a folder, or anything below it.
 func (t *Tree) HasFolder(path string) bool {
+	for range t.Folders(path + "/") {
+		return true
+	}
 	first := t.firstFrom(path + "/")
 	return first != nil && strings.HasPrefix(first.entry.Path, path+"/")
 }

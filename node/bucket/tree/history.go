@@ -29,9 +29,11 @@ func (t *Tree) History() (all []Change) {
 		}
 		c := &all[len(all)-1]
 		for i := range r.Changes.Entries {
-			if r.Changes.Entries[i].Kind == Removed {
+			switch x := &r.Changes.Entries[i]; {
+			case x.isOfFolder():
+			case x.Kind == Removed:
 				c.Removed++
-			} else {
+			default:
 				c.Files++
 			}
 		}
@@ -39,7 +41,7 @@ func (t *Tree) History() (all []Change) {
 	return slices.DeleteFunc(all, func(c Change) bool { return c.Files+c.Removed == 0 })
 }
 
-// Differences returns the entries that make a tree like an earlier one, in the order of their paths.
+// Differences returns the entries that make the files and links of a tree like an earlier one's, in the order of their paths.
 func (t *Tree) Differences(earlier *Tree) []Entry {
 	var out []Entry
 	for v := range earlier.WithPrefix("") {

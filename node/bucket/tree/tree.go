@@ -100,6 +100,7 @@ type Usage struct {
 type Tree struct {
 	all      *pathIndex // every path that has a version
 	present  *pathIndex // the paths that have a file or a link now
+	folders  *pathIndex // the paths that have a Folder now
 	contents *btree.BTreeG[storedContent]
 	blobs    *btree.BTreeG[shard.BlobID] // of the records
 	records  *recordList
@@ -114,7 +115,7 @@ func emptyTree(fromCheckpoint bool) *Tree {
 	const degree = 16
 	byPath := func(a, b pathItem) bool { return a.path < b.path }
 	return &Tree{
-		all: btree.NewG(degree, byPath), present: btree.NewG(degree, byPath),
+		all: btree.NewG(degree, byPath), present: btree.NewG(degree, byPath), folders: btree.NewG(degree, byPath),
 		contents:       btree.NewG(degree, func(a, b storedContent) bool { return bytes.Compare(a.hash[:], b.hash[:]) < 0 }),
 		blobs:          btree.NewG(degree, func(a, b shard.BlobID) bool { return bytes.Compare(a[:], b[:]) < 0 }),
 		fromCheckpoint: fromCheckpoint,
@@ -132,7 +133,7 @@ func (t *Tree) With(records []Record) *Tree {
 	}
 	t.cloning.Lock()
 	next := &Tree{
-		all: t.all.Clone(), present: t.present.Clone(), contents: t.contents.Clone(), blobs: t.blobs.Clone(),
+		all: t.all.Clone(), present: t.present.Clone(), folders: t.folders.Clone(), contents: t.contents.Clone(), blobs: t.blobs.Clone(),
 		records: t.records, sequence: t.sequence, usage: t.usage, fromCheckpoint: t.fromCheckpoint,
 	}
 	t.cloning.Unlock()
@@ -171,10 +172,14 @@ func (t *Tree) addVersion(h *history) {
 			t.usage.FirstReplaced = written
 		}
 	}
+	index := t.present
+	if h.entry.isOfFolder() {
+		index = t.folders
+	}
 	if h.entry.Kind == Removed {
-		t.present.Delete(item)
+		index.Delete(item)
 	} else {
-		t.present.ReplaceOrInsert(item)
+		index.ReplaceOrInsert(item)
 	}
 }
 
@@ -262,9 +267,11 @@ func (t *Tree) Lookup(path string) (Version, bool) {
 }
 
 // WithPrefix yields the files and links whose paths start with a prefix, in order.
-func (t *Tree) WithPrefix(prefix string) iter.Seq[Version] {
+func (t *Tree) WithPrefix(prefix string) iter.Seq[Version] { return versionsIn(t.present, prefix) }
+
+func versionsIn(index *pathIndex, prefix string) iter.Seq[Version] {
 	return func(yield func(Version) bool) {
-		t.present.AscendGreaterOrEqual(pathItem{path: prefix}, func(item pathItem) bool {
+		index.AscendGreaterOrEqual(pathItem{path: prefix}, func(item pathItem) bool {
 			return strings.HasPrefix(item.path, prefix) && yield(item.latest.version())
 		})
 	}
