@@ -134,6 +134,27 @@ func makeBucketCommand(a *cli.App, cmd *cobra.Command, args cobra.PositionalArgs
 	return cmd
 }
 
+// withFlags adds flags to a command and returns it.
+func withFlags(cmd *cobra.Command, add func(*cobra.Command)) *cobra.Command {
+	add(cmd)
+	return cmd
+}
+
+// makeBucketPathCommand completes a command whose first argument is BUCKET:PATH. The command opens the bucket and
+// calls do.
+func makeBucketPathCommand(a *cli.App, cmd *cobra.Command, args int, do func(ctx context.Context, b *bucket.Bucket, p bucketPath, args []string) error) *cobra.Command {
+	var net connect.Flags
+	cmd.Args = cli.ExactArgs(args, "a place in a bucket")
+	cmd.Long += cli.ExitHelp(cli.ExitNotFound, cli.ExitUnavailable, cli.ExitFunds, cli.ExitWrongNetwork, cli.ExitRefused)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return withOpenBucket(cmd.Context(), a, &net, args[0], func(ctx context.Context, b *bucket.Bucket, p bucketPath) error {
+			return do(ctx, b, p, args[1:])
+		})
+	}
+	net.AddFlags(cmd, true)
+	return cmd
+}
+
 // Commands returns the commands for buckets, the files in them, links to files, and websites.
 func Commands(a *cli.App) []*cobra.Command {
 	return []*cobra.Command{newBucketCommand(a), newLsCommand(a), newCpCommand(a), newCatCommand(a), newMvCommand(a), newRmCommand(a), newVersionsCommand(a), newSyncCommand(a), newFileLinkCommand(a), newSiteCommand(a)}
