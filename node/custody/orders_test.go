@@ -163,7 +163,7 @@ func TestPayingForAnotherBlobSettlesNoOrder(t *testing.T) {
 	t.Error("100 large orders were taken")
 }
 
-// Orders with few salts and blobs are taken, paid, cancelled and ended in any order.
+// Orders with few salts and blobs are taken, paid, canceled and ended in any order.
 func TestNothingStaysOfOrdersThatHaveEnded(t *testing.T) {
 	t.Parallel()
 	w := custodytest.New(t, store.Config{})

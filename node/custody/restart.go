@@ -42,7 +42,7 @@ func (c *Custody) NoteRestart(ctx context.Context) error {
 }
 
 func (c *Custody) isStoreEmpty() bool {
-	for range c.store.Blobs() {
+	for range c.store.Blobs() { //nolint:errcheck // a store that cannot be listed may have blobs, too
 		return false
 	}
 	return true
