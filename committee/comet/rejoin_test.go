@@ -1,6 +1,8 @@
 package comet
 
 import (
+	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"testing"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/floe-storage/floe/committee/light"
 	"github.com/floe-storage/floe/longtest"
+	"github.com/floe-storage/floe/p2p"
 )
 
 // doubleVote returns evidence that member i has signed two votes at a height.
@@ -157,6 +160,19 @@ func TestJoinWithRootAfterSnapshot(t *testing.T) {
 	}
 }
 
+// answerWithoutHeaders answers like a peer that does not know askHeaders.
+func (l *snapshotServer) answerWithoutHeaders(ctx context.Context, from p2p.PeerID, st *p2p.Stream) {
+	q, err := readQuestion(st)
+	if err != nil {
+		return
+	}
+	status, body := lentNone, []byte(nil)
+	if q.what != askHeaders {
+		status, body = l.answerQuestion(ctx, from, q)
+	}
+	_, _ = st.Write(append(binary.LittleEndian.AppendUint32([]byte{byte(status)}, uint32(len(body))), body...))
+}
+
 func TestWalkBack(t *testing.T) {
 	t.Parallel()
 	c, height, j := snapshotChain(t, 1)
@@ -179,12 +195,16 @@ func TestWalkBack(t *testing.T) {
 		want   error
 	}{
 		{"honest", func(b []byte) []byte { return b }, nil},
+		{"of an earlier release", nil, nil},
 		{"altered", func(b []byte) []byte { b[len(b)-1] ^= 1; return b }, errLent},
 		{"cut off", func(b []byte) []byte { return b[:len(b)-1] }, errLent},
 		{"too many", func(b []byte) []byte { return append(b, b...) }, errLent},
 		{"empty", func([]byte) []byte { return []byte{} }, errLent},
 	} {
 		m := meddle(t, c, onHeaders(tt.change))
+		if tt.change == nil {
+			m.host.Handle(snapshotProtocol, n.lend.answerWithoutHeaders)
+		}
 		c.members[j].host.AddAddrs(m.host.ID(), m.host.Addrs())
 		client, err := light.New(root, nil, light.Config{})
 		if err != nil {

@@ -18,9 +18,10 @@ func TestRepeatedLinesAreLeftOut(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for i := range time.Duration(169) {
-		write(i*200*time.Millisecond, slog.LevelWarn, "again")
-		write(i*200*time.Millisecond, slog.LevelDebug, "detail")
+	for i := range 169 {
+		after := time.Duration(i) * 200 * time.Millisecond
+		write(after, slog.LevelWarn, "again")
+		write(after, slog.LevelDebug, "detail")
 	}
 	write(35*time.Second, slog.LevelWarn, "another")
 	write(repeatWindow, slog.LevelWarn, "again")
