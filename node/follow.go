@@ -177,7 +177,8 @@ func (n *Node) handleEvent(ctx context.Context, ev ledger.Event, ended *[]shard.
 		n.log.WarnContext(ctx, "the network has denied a blob: it is forgotten", "blob", v.BlobID, "epoch", v.Epoch)
 		n.invalidator.Settled(v.BlobID)
 		*ended = append(*ended, v.BlobID)
-	case ledger.PolicyChanged, ledger.CeremonyStepDone, ledger.NetworkKeyMade, ledger.ResharingAdvanced, ledger.KeyHoldersChanged:
+	case ledger.PolicyChanged, ledger.CeremonyStepDone, ledger.NetworkKeyMade, ledger.ResharingAdvanced, ledger.KeyHoldersChanged,
+		ledger.KeyHoldersCalled, ledger.NetworkKeyRetired:
 		n.keyholder.Wake()
 	case ledger.NodeRegistered:
 		return errors.Join(n.noteLeft(ctx, v.Node, false), n.checkOwnID(ctx))

@@ -3,6 +3,7 @@ package curve
 import (
 	"errors"
 	"fmt"
+	"math/big"
 
 	circl "github.com/cloudflare/circl/ecc/bls12381"
 	"github.com/consensys/gnark-crypto/ecc"
@@ -100,6 +101,11 @@ func fromCirclG1(p *circl.G1) G1 {
 // SumG1 returns the sum of the points, each times the factor at its place. The time depends on the factors, so they
 // must not be secret.
 func SumG1(points []G1, factors []Scalar) G1 {
+	if len(points) == 1 { // several times faster
+		var product G1
+		product.p.ScalarMultiplication(&points[0].p, toNumbers(factors)[0].BigInt(new(big.Int)))
+		return product
+	}
 	affine := make([]gnark.G1Affine, len(points))
 	for i := range points {
 		affine[i] = points[i].p

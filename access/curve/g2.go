@@ -2,6 +2,7 @@ package curve
 
 import (
 	"fmt"
+	"math/big"
 	"math/bits"
 
 	circl "github.com/cloudflare/circl/ecc/bls12381"
@@ -93,6 +94,11 @@ func EvaluateG2(coefficients []G2, x uint16) G2 {
 // SumG2 returns the sum of the points, each times the factor at its place. The time depends on the factors, so they
 // must not be secret.
 func SumG2(points []G2, factors []Scalar) G2 {
+	if len(points) == 1 { // several times faster
+		var product G2
+		product.p.ScalarMultiplication(&points[0].p, toNumbers(factors)[0].BigInt(new(big.Int)))
+		return product
+	}
 	affine := make([]gnark.G2Affine, len(points))
 	for i := range points {
 		affine[i] = points[i].p

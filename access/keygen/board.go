@@ -16,6 +16,8 @@ var (
 	ErrBoard = errors.New("keygen: invalid ceremony")
 	// ErrNoKey says that no key follows from what was published: too few members have dealt rightly.
 	ErrNoKey = errors.New("keygen: no key follows from what was dealt")
+	// ErrUnproven says that a member has a wrong share, and must not dispute it because the deal has no proof.
+	ErrUnproven = errors.New("keygen: a share is wrong, and a dispute against a deal without proof could open honest shares")
 )
 
 // Board is all that has been published in a ceremony. Everybody has the same.
@@ -24,6 +26,7 @@ type Board struct {
 	Threshold int      // number of shares that give the secret
 	Members   []Member
 	Former    *Former // nil: the members make a new key
+	Unproven  bool    // deals have no proofs, as under older rules of the ledger
 }
 
 // Member is a member with what it has published. What is malformed counts as missing.
@@ -49,7 +52,15 @@ func (b *Board) Seats() int {
 	return seats
 }
 
-// DealSize returns the size of a deal in bytes.
+// DealSize returns the size of a deal on this board in bytes.
+func (b *Board) DealSize() int {
+	if b.Unproven {
+		return DealSize(b.Threshold, b.Seats())
+	}
+	return DealSize(b.Threshold, b.Seats()) + dealProofSize
+}
+
+// DealSize returns the size of a deal without its proof in bytes.
 func DealSize(threshold, seats int) int {
 	return threshold*curve.G2Size + curve.G1Size + seats*curve.ScalarSize
 }
@@ -98,7 +109,7 @@ func Read(b *Board) (*Ceremony, error) {
 	}
 	c := &Ceremony{board: b}
 	next := uint16(1)
-	for _, m := range b.Members {
+	for i, m := range b.Members {
 		p := parsedMember{first: next, seats: uint16(m.Seats)}
 		next += p.seats
 		if key, err := curve.ParseG1(m.Key); err == nil {
@@ -108,13 +119,13 @@ func Read(b *Board) (*Ceremony, error) {
 		if b.Former == nil {
 			var deal *openDeal
 			if p.joined {
-				deal = parseDeal(m.Deal, b.Threshold, b.Seats())
+				deal = b.parseDeal(i, m.Deal)
 			}
 			c.deals = append(c.deals, deal)
 		}
 	}
 	if b.Former != nil {
-		c.deals = b.Former.parseDeals(b.Threshold, b.Seats())
+		c.deals = b.parseFormerDeals()
 	}
 	return c, nil
 }

@@ -43,24 +43,28 @@ type openDeal struct {
 	shares []byte     // encrypted
 }
 
-// parseDeal returns nil if the bytes are no deal.
-func parseDeal(b []byte, threshold, seats int) *openDeal {
-	if len(b) != DealSize(threshold, seats) {
+// parseDeal returns nil if the bytes are no deal of this dealer.
+func (b *Board) parseDeal(dealer int, deal []byte) *openDeal {
+	if len(deal) != b.DealSize() {
 		return nil
 	}
-	d := &openDeal{}
-	for range threshold {
-		p, err := curve.ParseG2(b[:curve.G2Size])
+	size := DealSize(b.Threshold, b.Seats())
+	d, deal, proof := &openDeal{}, deal[:size], deal[size:]
+	for range b.Threshold {
+		p, err := curve.ParseG2(deal[:curve.G2Size])
 		if err != nil {
 			return nil
 		}
-		d.points, b = append(d.points, p), b[curve.G2Size:]
+		d.points, deal = append(d.points, p), deal[curve.G2Size:]
 	}
 	var err error
-	if d.random, err = curve.ParseG1(b[:curve.G1Size]); err != nil {
+	if d.random, err = curve.ParseG1(deal[:curve.G1Size]); err != nil {
 		return nil
 	}
-	d.shares = b[curve.G1Size:]
+	if !b.Unproven && !d.isProven(proof, b.Session, dealer) {
+		return nil
+	}
+	d.shares = deal[curve.G1Size:]
 	return d
 }
 
@@ -77,7 +81,7 @@ func (c *Ceremony) Deal(random io.Reader, dealer int) ([]byte, error) {
 // dealSecret returns a deal that distributes a secret.
 func (c *Ceremony) dealSecret(random io.Reader, dealer int, secret curve.Scalar) ([]byte, error) {
 	coefficients := make([]curve.Scalar, c.board.Threshold)
-	out := make([]byte, 0, DealSize(c.board.Threshold, c.board.Seats()))
+	out := make([]byte, 0, c.board.DealSize())
 	for i := range coefficients {
 		s := secret
 		if i > 0 {
@@ -106,7 +110,11 @@ func (c *Ceremony) dealSecret(random io.Reader, dealer int, secret curve.Scalar)
 			out = append(out, c.maskShare(share[:], dealer, seat, common)...)
 		}
 	}
-	return out, nil
+	if c.board.Unproven {
+		return out, nil
+	}
+	proof, err := proveDeal(random, c.board.Session, dealer, d, secret)
+	return append(out, proof...), err
 }
 
 // evaluatePolynomial returns the value of a polynomial at a seat.

@@ -1,7 +1,6 @@
 package keygen
 
 import (
-	"crypto/sha256"
 	"encoding/binary"
 	"io"
 
@@ -20,12 +19,16 @@ type Dispute struct {
 	Response  [curve.ScalarSize]byte
 }
 
-// Check returns a dispute for each deal that has a wrong share for the member. Errors come from random only.
+// Check returns a dispute for each deal that has a wrong share for the member. If there is one and deals have no proofs, the
+// error is [ErrUnproven]. Other errors come from random.
 func (c *Ceremony) Check(random io.Reader, member int, r Receiver) ([]Dispute, error) {
 	var out []Dispute
 	own := c.members[member]
 	if right, err := c.areSharesRight(random, own, r); right || err != nil {
 		return nil, err
+	}
+	if c.board.Unproven {
+		return nil, ErrUnproven
 	}
 	for dealer, deal := range c.deals {
 		if deal == nil {
@@ -103,10 +106,7 @@ func (c *Ceremony) hashToChallenge(dealer int, seat uint16, points ...curve.G1) 
 		point := p.Bytes()
 		b = append(b, point[:]...)
 	}
-	hash := sha256.Sum256(b)
-	hash[0] &= 0x3f // below the order of the groups
-	s, _ := curve.ParseScalar(hash[:])
-	return s
+	return hashToScalar(b)
 }
 
 // Upholds reports whether a dispute shows that the dealer is guilty. from is the member that has published the dispute. If

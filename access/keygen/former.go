@@ -18,16 +18,17 @@ func (c *Ceremony) PassOn(random io.Reader, share ibe.Share) ([]byte, error) {
 // deal also distributes the share of that seat and nothing else.
 func (c *Ceremony) HasDealt(dealer int) bool { return dealer < len(c.deals) && c.deals[dealer] != nil }
 
-// parseDeals parses the deals of former seats. Those that do not begin with the public part of the seat's share count as
+// parseFormerDeals parses the deals of former seats. Those that do not begin with the public part of the seat's share count as
 // missing.
-func (f *Former) parseDeals(threshold, seats int) []*openDeal {
+func (b *Board) parseFormerDeals() []*openDeal {
+	f := b.Former
 	out := make([]*openDeal, len(f.Deals))
 	for i, deal := range f.Deals {
-		if len(deal) != DealSize(threshold, seats) {
+		if len(deal) != b.DealSize() {
 			continue
 		}
 		if share := f.Key.Seat(uint16(i + 1)).Bytes(); bytes.HasPrefix(deal, share[:]) {
-			out[i] = parseDeal(deal, threshold, seats)
+			out[i] = b.parseDeal(i, deal)
 		}
 	}
 	return out

@@ -309,11 +309,11 @@ func TestKeyCeremonyNeedsPolicy(t *testing.T) {
 
 // In the ceremony that makes the key, a liar pays and has no part in it. Whoever accuses an honest dealer pays instead, and
 // the accusation changes nothing.
-func TestAccuseDealers(t *testing.T) {
+func TestNodeThatDealsAWrongShareOrAccusesWronglyLosesStake(t *testing.T) {
 	t.Parallel()
 	for _, liar := range []int{-1, 2} { // -1: everybody is honest
 		k := newKeyMakers(t)
-		k.runBy(disputeVersion)
+		k.runBy(nextKeyVersion)
 		h := &heirs{world: k.world}
 		for n := range byte(4) {
 			k.step(n)
@@ -321,7 +321,7 @@ func TestAccuseDealers(t *testing.T) {
 		for n := range byte(4) {
 			m := k.message(n).(DealShares)
 			if int(n) == liar {
-				m.Deal[len(m.Deal)-1] ^= 1 // of the last seat
+				m.Deal[len(m.Deal)-proofSize-1] ^= 1 // of the last seat
 			}
 			k.must(operator(n), m)
 		}

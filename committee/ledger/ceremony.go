@@ -139,11 +139,19 @@ func (c *Ceremony) advance(height uint64) {
 func (c *Ceremony) Failed(height uint64) bool { return c.Step != StepFinished && height > c.Deadline }
 
 // session returns what tells this ceremony from all others.
-func (c *Ceremony) session(chainID string) [32]byte {
+func (c *Ceremony) session(chainID string, key uint32) [32]byte {
 	var e bcs.Encoder
 	e.String(ceremonyTag)
 	e.String(chainID)
 	e.U32(c.Attempt)
+	return sessionOfKey(&e, key)
+}
+
+// sessionOfKey adds the number of a key to what names a session, and returns the hash.
+func sessionOfKey(e *bcs.Encoder, key uint32) [32]byte {
+	if key > 1 {
+		e.U32(key)
+	}
 	return sha256.Sum256(e.Data())
 }
 
@@ -153,7 +161,7 @@ func ReadBoard(r Reader, c Ceremony) (*keygen.Board, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &keygen.Board{Session: c.session(params.ChainID), Threshold: c.Threshold()}
+	b := &keygen.Board{Session: c.session(params.ChainID, ReadKeyNumber(r)), Threshold: c.Threshold(), Unproven: !isCeremonyProven(r)}
 	for i, m := range c.Members {
 		member := keygen.Member{Seats: int(m.Seats), Key: r.Get(ceremonyKeyOf(ceremonyKey, i)), Deal: r.Get(ceremonyKeyOf(ceremonyDeal, i))}
 		if found := r.Get(ceremonyKeyOf(ceremonyCheck, i)); found != nil {

@@ -19,7 +19,8 @@
 //
 // A policy is a rule that says who may read what was encrypted under it; package access/policy has the rules. The members
 // of a committee make the key that enforces them in a ceremony: see ceremony.go. Its holders pass the key on to later
-// committees: see reshare.go.
+// committees: see reshare.go. They show that they have their shares: see roll_call.go. A key that is dead, or that a quorum
+// votes against, is retired for the next one: see next_key.go.
 //
 // In an audit, two members check that both still have what they are paid for; package audit explains it. Once in an epoch,
 // each member reports what its audits have shown. The score of a member is the weighted median of these reports, and its

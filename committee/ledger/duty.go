@@ -33,6 +33,9 @@ func (m JoinResharing) dutyOf() committee.NodeID     { return m.Node }
 func (m DealResharing) dutyOf() committee.NodeID     { return m.Node }
 func (m CheckResharing) dutyOf() committee.NodeID    { return m.Node }
 func (m ConfirmResharing) dutyOf() committee.NodeID  { return m.Node }
+func (m ShowShares) dutyOf() committee.NodeID        { return m.Node }
+func (m ReportLostShares) dutyOf() committee.NodeID  { return m.Node }
+func (m VoteNextKey) dutyOf() committee.NodeID       { return m.Node }
 func (m UpdateNode) dutyOf() committee.NodeID        { return m.Node }
 func (m RotateKey) dutyOf() committee.NodeID         { return m.Node }
 func (m VotePrices) dutyOf() committee.NodeID        { return m.Node }
@@ -40,6 +43,11 @@ func (m ProposeParams) dutyOf() committee.NodeID     { return m.Node }
 func (m VoteUpgrade) dutyOf() committee.NodeID       { return m.Node }
 func (m CollectCommission) dutyOf() committee.NodeID { return m.Node }
 func (m ExitNode) dutyOf() committee.NodeID          { return m.Node }
+
+func (m ForKey) dutyOf() committee.NodeID {
+	id, _ := nodeOnDuty([]Message{m.Message})
+	return id
+}
 
 // AreDuties reports whether all messages are duties of one node: its reports, its part in making and passing on keys,
 // its votes, changes of its addresses and keys, collecting its commission, and leaving. Since version 8 of the rules,

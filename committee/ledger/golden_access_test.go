@@ -26,6 +26,10 @@ func goldenAccessMessages() []Message {
 		SetAuditLevel{Policy: object, Level: LevelStrict},
 		AnnounceReleases{Releases: []ReleaseName{{Policy: counting[committee.ObjectID](0x10), Name: counting[[32]byte](0x20)}}},
 		AccuseDealers{Node: node, Attempt: 0x01020304, Disputes: []keygen.Dispute{dispute}},
+		ForKey{Number: 0x01020304, Message: JoinCeremony{Node: node, Key: key}},
+		ShowShares{Node: node, Generation: 0x05060708, Proof: keygen.ShareProof{1, 63: 2}},
+		ReportLostShares{Node: node, Generation: 0x05060708},
+		VoteNextKey{Node: node, Number: 0x01020304},
 	}
 }
 
@@ -40,6 +44,10 @@ func goldenAccessEvents() []typedEvent {
 		ResharingAdvanced{Epoch: 5, Generation: 6, Attempt: 7, Step: 8},
 		KeyHoldersChanged{Epoch: 5, Generation: 6},
 		KeyLieShown{Epoch: 5, Node: counting[committee.NodeID](0x90)},
+		KeyHoldersCalled{Epoch: 5, Number: 6},
+		KeyHolderAnswered{Epoch: 5, Node: counting[committee.NodeID](0x90), Number: 6, Lost: true},
+		NextKeyVoted{Epoch: 5, Node: counting[committee.NodeID](0x90), Weight: 6},
+		NetworkKeyRetired{Epoch: 5, Number: 6, Voted: true},
 		ReleasesAnnounced{Account: admin, Count: 3, Paid: 4},
 	}
 }

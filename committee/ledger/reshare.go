@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"encoding/binary"
 	"slices"
 
@@ -121,13 +120,13 @@ func (r *Resharing) isStepDone(height uint64) bool {
 }
 
 // session returns what tells this ceremony from all others.
-func (r *Resharing) session(chainID string) [32]byte {
+func (r *Resharing) session(chainID string, key uint32) [32]byte {
 	var e bcs.Encoder
 	e.String(resharingTag)
 	e.String(chainID)
 	e.U32(r.Generation)
 	e.U32(r.Attempt)
-	return sha256.Sum256(e.Data())
+	return sessionOfKey(&e, key)
 }
 
 // KeyTerm says which generation of holders serves the network's key, and since when.
@@ -233,7 +232,10 @@ func newResharingBoard(r Reader, s Resharing) (*keygen.Board, error) {
 	for _, f := range s.Former {
 		former.Deals = append(former.Deals, make([][]byte, f.Seats)...)
 	}
-	b := &keygen.Board{Session: s.session(params.ChainID), Threshold: s.Threshold(), Former: former}
+	b := &keygen.Board{
+		Session: s.session(params.ChainID, ReadKeyNumber(r)), Threshold: s.Threshold(), Former: former,
+		Unproven: !isResharingProven(r, s.Generation),
+	}
 	for _, m := range s.Members {
 		b.Members = append(b.Members, keygen.Member{Seats: int(m.Seats)})
 	}

@@ -7,9 +7,9 @@ import (
 	"github.com/floe-storage/floe/committee"
 )
 
-// advanceResharing passes the network's key on as far as possible. before is the running state before this block. When the
+// passKeyOn passes the network's key on as far as possible. before is the running state before this block. When the
 // next committee is chosen, and when an epoch begins, the ledger checks whether the key needs new holders.
-func (x *execution) advanceResharing(before System, now uint64) {
+func (x *execution) passKeyOn(before System, now uint64) {
 	if x.version < reshareVersion {
 		return
 	}
@@ -30,7 +30,7 @@ func (x *execution) advanceResharing(before System, now uint64) {
 	switch {
 	case r.Step == StepFinished && x.system.Epoch >= r.Epoch:
 		x.changeKeyHolders(&r, now)
-	case r.Step != StepFinished && x.height > r.Deadline:
+	case r.Step != StepFinished && x.height > r.Deadline && !x.rollCall().Dead:
 		x.beginResharing(r.Generation, r.Attempt+1, r.Former)
 	case r.Step != step:
 		x.setResharing(&r)
@@ -60,10 +60,12 @@ func (x *execution) considerResharing() {
 	panicIfDamaged(err)
 	rules, err := ReadKeyRules(x.state)
 	panicIfDamaged(err)
-	target := resharingTarget(x.system)
-	if target < t.Epoch+committee.Epoch(rules.Epochs) && !isShortOfHolders(k, x.assignmentOf(target)) {
+	target, call := resharingTarget(x.system), x.rollCall()
+	isDue := target >= t.Epoch+committee.Epoch(rules.Epochs) || slices.Contains(call.Holders, HolderLost)
+	if call.Dead || !isDue && !isShortOfHolders(call.withoutMissing(k), x.assignmentOf(target)) {
 		return
 	}
+	x.noteExposure()
 	x.forgetHolders(t.Generation)
 	x.beginResharing(t.Generation+1, 1, formerHolders(k))
 }
@@ -110,7 +112,7 @@ func (x *execution) forgetHolders(generation uint32) {
 
 // forgetResharing removes what a generation has published to get its shares.
 func (x *execution) forgetResharing(generation uint32) {
-	for _, kind := range []byte{resharingFinished, resharingKey, resharingDeal} {
+	for _, kind := range []byte{resharingFinished, resharingKey, resharingDeal, resharingProven} {
 		x.deleteAll(generationKey(kind, generation), generationKey(kind, generation+1))
 	}
 }
@@ -127,10 +129,14 @@ func (x *execution) deleteAll(start, end []byte) {
 	}
 }
 
-// beginResharing begins an attempt to pass the network's key on to the members of the latest committee. Holders that have
-// lied in an earlier attempt have no part in it.
+// beginResharing begins an attempt to pass the network's key on to the members of the latest committee, or of the
+// running one if a holder needs shares at once. Holders that have lied in an earlier attempt have no part in it.
 func (x *execution) beginResharing(generation, attempt uint32, former []FormerHolder) {
+	x.noteExposure()
 	x.forgetResharing(generation)
+	if x.version >= nextKeyVersion {
+		x.state.Set(generationKey(resharingProven, generation), []byte{1})
+	}
 	k, err := ReadNetworkKey(x.state)
 	panicIfDamaged(err)
 	all := 0
@@ -146,6 +152,9 @@ func (x *execution) beginResharing(generation, attempt uint32, former []FormerHo
 		}
 	}
 	target := resharingTarget(x.system)
+	if x.rollCall().Urgent {
+		target = x.system.Epoch
+	}
 	r := Resharing{
 		Generation: generation, Attempt: attempt, Epoch: target, Deadline: x.height + stepBlocks,
 		Needed: uint16(KeyThreshold(all)), Former: former, Members: assignKeySeats(x.assignmentOf(target)),
@@ -213,6 +222,18 @@ func (x *execution) changeKeyHolders(r *Resharing, now uint64) {
 	x.state.Delete([]byte{keyCeremony, resharingRunning})
 	x.emit(KeyHoldersChanged{Epoch: x.system.Epoch, Generation: r.Generation})
 	x.penalizeAbsentHolders(r)
+	if x.version >= nextKeyVersion {
+		x.state.Delete(rollCallKey())
+		x.callHolders(now)
+		if r.Epoch < resharingTarget(x.system) { // a later committee was chosen meanwhile
+			x.considerResharing()
+		}
+	}
+	x.releaseFormerHolders(r)
+}
+
+// releaseFormerHolders removes the former holders that are leaving, if nothing depends on them any more.
+func (x *execution) releaseFormerHolders(r *Resharing) {
 	for _, f := range r.Former {
 		n, err := ReadNode(x.state, f.Node)
 		panicIfDamaged(ignoreNotFound(err))
@@ -222,12 +243,20 @@ func (x *execution) changeKeyHolders(r *Resharing, now uint64) {
 	}
 }
 
-// mustPassKeyOn reports whether a node is passing its shares of the network's key on. Until the new holders take over,
-// readers need them, too.
+// mustPassKeyOn reports whether a node is passing its shares of one of the network's keys on. Until the new holders take
+// over, readers need them, too.
 func (x *execution) mustPassKeyOn(id committee.NodeID) bool {
-	r, err := ReadResharing(x.state)
+	return passesKeyOn(x.state, id) || slices.ContainsFunc(retiredKeys(x.state), func(number uint32) bool {
+		return passesKeyOn(keyView{x.state, retiredPrefix(number)}, id)
+	})
+}
+
+func passesKeyOn(state Reader, id committee.NodeID) bool {
+	r, err := ReadResharing(state)
 	panicIfDamaged(ignoreNotFound(err))
-	return slices.ContainsFunc(r.Former, func(f FormerHolder) bool {
+	call, err := readRollCall(state)
+	panicIfDamaged(err)
+	return !call.Dead && slices.ContainsFunc(r.Former, func(f FormerHolder) bool {
 		return f.Node == id && (f.State == FormerExpected || f.State == FormerDealt)
 	})
 }

@@ -24,8 +24,9 @@ type heirs struct {
 	receivers map[byte]keygen.Receiver
 	shares    map[byte][]ibe.Share
 	public    ibe.PublicKey
-	penalized []string // nodes and their faults
-	table     struct { // what was on the board when the present step began
+	proofs    map[int][]byte // of the deals, by dealer; with them, these nodes dispute as earlier releases did
+	penalized []string       // nodes and their faults
+	table     struct {       // what was on the board when the present step began
 		generation, attempt uint32
 		step                CeremonyStep
 		read                *keygen.Ceremony
@@ -89,7 +90,7 @@ func newHeirsAt(t *testing.T, step CeremonyStep) *heirs {
 func (h *heirs) fork(t *testing.T) *heirs {
 	next := *h
 	next.world, next.receivers, next.shares = h.world.fork(t), maps.Clone(h.receivers), maps.Clone(h.shares)
-	next.table.read = nil
+	next.table.read, next.proofs = nil, maps.Clone(h.proofs)
 	return &next
 }
 
@@ -103,7 +104,7 @@ func makeHeirs(t *testing.T) *heirs {
 			}
 		}
 	}
-	h := &heirs{world: k.world, receivers: map[byte]keygen.Receiver{}, shares: map[byte][]ibe.Share{}}
+	h := &heirs{world: k.world, receivers: map[byte]keygen.Receiver{}, shares: map[byte][]ibe.Share{}, proofs: map[int][]byte{}}
 	h.public = h.key().Public()
 	board, err := ReadBoard(k.state, k.ceremony())
 	read, err2 := keygen.Read(value(k.world, board, err))
@@ -154,7 +155,13 @@ func (h *heirs) read() *keygen.Ceremony {
 	r, t := h.resharing(), &h.table
 	if t.read == nil || t.generation != r.Generation || t.attempt != r.Attempt || t.step != r.Step {
 		board, err := ReadResharingBoard(h.state, r)
-		read, err2 := keygen.Read(value(h.world, board, err))
+		if value(h.world, board, err).Unproven {
+			board.Unproven = false
+			for dealer, deal := range board.Former.Deals {
+				board.Former.Deals[dealer] = append(deal, h.proofs[dealer]...)
+			}
+		}
+		read, err2 := keygen.Read(board)
 		t.generation, t.attempt, t.step, t.read = r.Generation, r.Attempt, r.Step, value(h.world, read, err2)
 	}
 	return t.read
@@ -172,7 +179,10 @@ func (h *heirs) message(n byte) Message {
 		read := h.read()
 		for _, s := range h.shares[n][:r.DealtSeats(r.Former[former])] {
 			deal, err := read.PassOn(rand.Reader, s)
-			m.Deals = append(m.Deals, value(h.world, deal, err)...)
+			if size := len(value(h.world, deal, err)) - proofSize; !isResharingProven(h.state, r.Generation) {
+				deal, h.proofs[int(s.Seat)-1] = deal[:size], deal[size:]
+			}
+			m.Deals = append(m.Deals, deal...)
 		}
 		return m
 	case r.Step == StepDeal || member < 0:
@@ -250,7 +260,7 @@ func (h *heirs) term() KeyTerm {
 }
 
 // Three epochs replace all holders of a key that was made by older rules. It stays the same.
-func TestLongResharing(t *testing.T) {
+func TestLongFileOpensEvenIfNoneOfTheNodesIsLeftThatMadeTheKey(t *testing.T) {
 	longtest.SkipUnlessWanted(t)
 	t.Parallel()
 	h := newHeirs(t)
@@ -415,7 +425,7 @@ func TestLongResharingBeginsAgain(t *testing.T) {
 }
 
 // The key is passed on after some epochs, and earlier if more than half of the seats that may fail are gone.
-func TestResharingIsDue(t *testing.T) {
+func TestKeyIsPassedOnEveryFewEpochsOrWhenTooFewHoldersAreInTheCommittee(t *testing.T) {
 	t.Parallel()
 	h := newHeirs(t)
 	h.state.Set(keyRulesKey(), encode(KeyRules{Epochs: 3}))
@@ -455,7 +465,7 @@ func (h *heirs) assignment(e committee.Epoch) assignment {
 }
 
 // A holder that sends a wrong part of a key to a reader pays for it, once in an epoch. Nobody can accuse an honest one.
-func TestLongReportKeyLie(t *testing.T) {
+func TestLongNodeThatSendsAWrongPartOfAKeyLosesStakeIfReported(t *testing.T) {
 	longtest.SkipUnlessWanted(t)
 	t.Parallel()
 	h := newHeirsAt(t, StepFinished)

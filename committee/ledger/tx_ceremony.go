@@ -47,6 +47,9 @@ func (m JoinCeremony) apply(x *execution) *Error {
 // beginCeremony returns a ceremony of the running committee, and removes what is left of an earlier one.
 func (x *execution) beginCeremony(attempt uint32) Ceremony {
 	x.deleteAll([]byte{keyCeremony}, []byte{keyCeremony, ceremonyFinished + 1})
+	if x.version >= nextKeyVersion {
+		x.state.Set([]byte{keyCeremony, ceremonyProven}, []byte{1})
+	}
 	return Ceremony{
 		Attempt: attempt, Epoch: x.system.Epoch, Deadline: x.height + stepBlocks, Members: assignKeySeats(x.assignmentOf(x.system.Epoch)),
 	}
@@ -100,7 +103,8 @@ func (x *execution) takeStep(c *Ceremony, step CeremonyStep, node committee.Node
 	return refuse(CodeNotMember, "node %v has no seat in the key ceremony", node)
 }
 
-// DealShares publishes what a member of the key ceremony deals to the others. The sender must control the node.
+// DealShares publishes what a member of the key ceremony deals to the others. Since version 8 of the rules, a deal has a
+// proof, and counts as missing if that is wrong. The sender must control the node.
 type DealShares struct {
 	Node    committee.NodeID
 	Attempt uint32
@@ -125,7 +129,8 @@ func (m DealShares) apply(x *execution) *Error {
 		return refuse(CodeNotFound, "%v", err)
 	}
 	return x.takeStep(&c, StepDeal, m.Node, m.Attempt, func(member int) *Error {
-		if want := keygen.DealSize(c.Threshold(), c.countSeats(StepJoin)); len(m.Deal) != want {
+		empty := keygen.Board{Threshold: c.Threshold(), Members: []keygen.Member{{Seats: c.countSeats(StepJoin)}}, Unproven: !isCeremonyProven(x.state)}
+		if want := empty.DealSize(); len(m.Deal) != want {
 			return refuse(CodeBadSize, "a deal of %d bytes, want %d", len(m.Deal), want)
 		}
 		x.state.Set(ceremonyKeyOf(ceremonyDeal, member), m.Deal)

@@ -51,6 +51,17 @@ func (m ReportKeyLie) apply(x *execution) *Error {
 	if int(m.Item) >= len(r.Items) || int(m.Item) >= len(a.Releases) || int(m.Part) >= len(a.Releases[m.Item].Parts) {
 		return refuse(CodeBadDeal, "the answer has no part %d of item %d", m.Part, m.Item)
 	}
+	number, isRetired := FindRetiredKey(x.state, r.Key)
+	if !isRetired {
+		return x.judgeKeyLie(m, r, a)
+	}
+	var refusal *Error
+	x.underKey(number, func() { refusal = x.judgeKeyLie(m, r, a) })
+	return refusal
+}
+
+// judgeKeyLie punishes a holder if its answer to a request has a wrong part.
+func (x *execution) judgeKeyLie(m ReportKeyLie, r *request.Request, a *request.Answer) *Error {
 	t, err := ReadKeyTerm(x.state)
 	if err != nil {
 		return refuse(CodeNotFound, "%v", err)

@@ -90,7 +90,7 @@ func (x *execution) noteResharingStep(r *Resharing, node committee.NodeID) {
 }
 
 // DealResharing publishes what a former holder of the network's key deals to the next ones. The ledger refuses deals that
-// are malformed or distribute another secret. The sender must control the node.
+// are malformed, distribute another secret or, since version 8 of the rules, have no right proof. The sender must control the node.
 type DealResharing struct {
 	Node                committee.NodeID
 	Generation, Attempt uint32
@@ -143,7 +143,7 @@ func (m DealResharing) apply(x *execution) *Error {
 func (x *execution) storeDeals(r *Resharing, former int, deals []byte) *Error {
 	board, err := newResharingBoard(x.state, *r)
 	panicIfDamaged(err)
-	count, size := r.DealtSeats(r.Former[former]), keygen.DealSize(board.Threshold, board.Seats())
+	count, size := r.DealtSeats(r.Former[former]), board.DealSize()
 	if len(deals) != count*size {
 		return refuse(CodeBadSize, "deals of %d bytes, want %d", len(deals), count*size)
 	}

@@ -74,7 +74,7 @@ func runFork(w *world, cfg *keyholder.Config) {
 
 // As long as no more than a third of the seats misbehave, the reader whom the policy allows gets its keys, and nobody else
 // does. Of four members, one may misbehave.
-func TestLongHoldersThatMisbehave(t *testing.T) {
+func TestLongDespiteAThirdOfTheSharesReadersOpenTheirFilesAndNobodyElseDoes(t *testing.T) {
 	longtest.SkipUnlessWanted(t)
 	t.Parallel()
 	w := newWorld(t, policy.Admin())

@@ -6,11 +6,9 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"time"
 
-	"github.com/floe-storage/floe/access/ibe"
 	"github.com/floe-storage/floe/access/keygen"
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/committee/ledger"
@@ -32,8 +30,8 @@ type keyState struct {
 }
 
 // readKeyState returns nil if there is nothing to do: no policy needs a key, or the node has no seat.
-func (h *Holder) readKeyState(ctx context.Context) (state *keyState, err error) {
-	err = h.cfg.Ledger.View(ctx, func(r ledger.Reader, height uint64) error {
+func (h *heldKey) readKeyState(ctx context.Context) (state *keyState, err error) {
+	err = h.view(ctx, func(r ledger.Reader, height uint64) error {
 		state = nil
 		if t, err := ledger.ReadKeyTerm(r); err == nil && t.Generation > 1 {
 			return nil
@@ -79,13 +77,17 @@ func isNotFound(err error) bool {
 }
 
 // takeStep does this node's part of the present step of the ceremony. It reports whether there is something to wait for.
-func (h *Holder) takeStep(ctx context.Context) (waits bool, err error) {
+func (h *heldKey) takeStep(ctx context.Context) (waits bool, err error) {
 	s, err := h.readKeyState(ctx)
 	if err != nil || s == nil {
 		return false, err
 	}
-	if s.key != nil && h.hasShares(1, 0) {
-		return false, nil
+	attempt := s.ceremony.Attempt
+	if s.key != nil && h.hasShares(1, attempt) {
+		return false, h.confirmLate(ctx, s)
+	}
+	if !s.joins && h.isLacking(1, attempt) {
+		return s.key == nil, nil
 	}
 	if s.joins || s.ceremony.Step == ledger.StepJoin {
 		if !s.joins && s.ceremony.Members[s.member].Next > ledger.StepJoin {
@@ -98,13 +100,13 @@ func (h *Holder) takeStep(ctx context.Context) (waits bool, err error) {
 		return true, h.send(ctx, ledger.JoinCeremony{Node: h.cfg.Self, Key: receiver.Key()})
 	}
 	own := s.ceremony.Members[s.member]
-	if own.Next == ledger.StepJoin || own.Next > s.ceremony.Step && s.key == nil {
-		return s.key == nil, nil // the node has not joined, or waits for others
+	if own.Next > s.ceremony.Step && s.key == nil {
+		return true, nil // the node waits for others
 	}
 	receiver, err := h.firstReceiver(s.board.Members[s.member].Key)
-	if errors.Is(err, fs.ErrNotExist) {
-		h.noteLoss(ctx, 1)
-		return false, nil
+	if isGone(err) {
+		h.noteLack(ctx, 1, attempt, err)
+		return s.key == nil, nil
 	}
 	if err != nil {
 		return false, err
@@ -119,13 +121,16 @@ func (h *Holder) takeStep(ctx context.Context) (waits bool, err error) {
 		if err != nil {
 			return true, err
 		}
-		return true, h.send(ctx, ledger.DealShares{Node: h.cfg.Self, Attempt: s.ceremony.Attempt, Deal: deal})
+		return true, h.send(ctx, ledger.DealShares{Node: h.cfg.Self, Attempt: attempt, Deal: deal})
 	case ledger.StepCheck:
-		disputes, err := read.Check(rand.Reader, s.member, receiver)
-		if err != nil {
+		disputes, ok, err := h.findDisputes(ctx, read, s.member, receiver, 1, attempt)
+		if !ok {
 			return true, err
 		}
-		return true, h.send(ctx, ledger.CheckShares{Node: h.cfg.Self, Attempt: s.ceremony.Attempt, Disputes: disputes})
+		if len(disputes) == 0 {
+			return true, h.send(ctx, ledger.CheckShares{Node: h.cfg.Self, Attempt: attempt})
+		}
+		return true, h.send(ctx, ledger.AccuseDealers{Node: h.cfg.Self, Attempt: attempt, Disputes: disputes[:min(len(disputes), maxDisputes)]})
 	default:
 		return s.key == nil, h.confirmKey(ctx, s, read, receiver)
 	}
@@ -133,44 +138,35 @@ func (h *Holder) takeStep(ctx context.Context) (waits bool, err error) {
 
 // confirmKey computes the key and the node's shares, and confirms the key unless the node has done so before. It keeps
 // the shares once the key is the network's.
-func (h *Holder) confirmKey(ctx context.Context, s *keyState, read *keygen.Ceremony, receiver keygen.Receiver) error {
+func (h *heldKey) confirmKey(ctx context.Context, s *keyState, read *keygen.Ceremony, receiver keygen.Receiver) error {
 	o, err := read.Outcome()
 	if err != nil {
 		return err
 	}
 	shares, err := read.Shares(o, s.member, receiver)
 	if err != nil {
-		return err
+		h.noteLack(ctx, 1, s.ceremony.Attempt, err)
+		return nil
 	}
 	points := o.Key.Bytes()
 	if s.key != nil && !bytes.Equal(points, s.key.Points) {
 		return fmt.Errorf("%w: the network has another key than the one that follows from the ceremony", keygen.ErrNoKey)
 	}
-	if s.key == nil || !isActive(s.key, h.cfg.Self) {
-		if err := h.send(ctx, ledger.ConfirmKey{Node: h.cfg.Self, Attempt: s.ceremony.Attempt, Points: points}); err != nil {
-			return err
-		}
-	}
 	if s.key != nil {
-		h.keepConfirmed(ctx, o.Key, shares)
+		h.keepShares(ctx, o.Key, shares, 1, s.ceremony.Attempt)
+		return h.confirmLate(ctx, s)
 	}
-	return nil
+	return h.send(ctx, ledger.ConfirmKey{Node: h.cfg.Self, Attempt: s.ceremony.Attempt, Points: points})
 }
 
-func (h *Holder) keepConfirmed(ctx context.Context, k ibe.NetworkKey, shares []ibe.Share) {
-	h.keepShares(k, shares, 1, 0)
-	h.cfg.Logger.InfoContext(ctx, "this node holds a part of the key for readers", "seats", len(shares))
+// confirmLate confirms the network's key if that was made without this node's confirmation.
+func (h *heldKey) confirmLate(ctx context.Context, s *keyState) error {
+	if isActive(s.key, h.cfg.Self) {
+		return nil
+	}
+	return h.send(ctx, ledger.ConfirmKey{Node: h.cfg.Self, Attempt: s.ceremony.Attempt, Points: s.key.Points})
 }
 
 func isActive(k *ledger.NetworkKey, id committee.NodeID) bool {
 	return slices.ContainsFunc(k.Holders, func(h ledger.KeyHolder) bool { return h.Node == id && h.Active })
-}
-
-// send sends a message of the ceremony. It is no error if the ceremony has gone on meanwhile.
-func (h *Holder) send(ctx context.Context, m ledger.Message) error {
-	_, err := h.cfg.Wallet.Send(ctx, m)
-	if refusal, ok := errors.AsType[*ledger.Error](err); ok && refusal.Code == ledger.CodeWrongStep {
-		return nil
-	}
-	return err
 }

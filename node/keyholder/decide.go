@@ -25,8 +25,9 @@ const (
 // decideRequest checks a request, the cheap checks first, and answers it.
 func (h *Holder) decideRequest(ctx context.Context, from p2p.PeerID, g *GenerationRequest) (*request.Answer, error) {
 	r := &g.Request
-	if !h.holdsKey(r.Key) {
-		return nil, wire.Errorf(wire.CodeNotFound, "this node has no part of that key")
+	key := h.findKey(r.Key)
+	if key == nil {
+		return nil, h.refuseWithoutShares()
 	}
 	now := time.Now()
 	if err := r.Check(h.cfg.Host.Network(), now); err != nil {
@@ -46,7 +47,7 @@ func (h *Holder) decideRequest(ctx context.Context, from p2p.PeerID, g *Generati
 	if now.Sub(block) > maxStale {
 		return nil, wire.Errorf(wire.CodeLacking, "this node's ledger has no block since %s", block.UTC().Format(time.RFC3339))
 	}
-	a, shares, err := h.decideItems(ctx, g, block)
+	a, shares, err := key.decideItems(ctx, g, block)
 	if err != nil {
 		return nil, err
 	}
@@ -70,12 +71,12 @@ func (h *Holder) decideRequest(ctx context.Context, from p2p.PeerID, g *Generati
 
 // decideItems asks the node's ledger about each item, and returns the shares with which to answer. If a reader has to
 // announce a release and the ledger does not have that yet, decideItems waits for the next blocks for a moment.
-func (h *Holder) decideItems(ctx context.Context, g *GenerationRequest, block time.Time) (a *request.Answer, shares []ibe.Share, err error) {
+func (h *heldKey) decideItems(ctx context.Context, g *GenerationRequest, block time.Time) (a *request.Answer, shares []ibe.Share, err error) {
 	patience, cancel := context.WithTimeout(ctx, heightPatience)
 	defer cancel()
 	for {
 		waits := false
-		if err := h.cfg.Ledger.View(ctx, func(state ledger.Reader, height uint64) error {
+		if err := h.view(ctx, func(state ledger.Reader, height uint64) error {
 			a, waits = &request.Answer{Height: height, Releases: make([]request.Release, len(g.Request.Items))}, false
 			t, err := ledger.ReadKeyTerm(state)
 			if err != nil {

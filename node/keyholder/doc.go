@@ -8,6 +8,7 @@
 // # How it works
 //
 //	holder.go    the node's shares, and when they change
+//	key.go       the node's part in one key, current or retired; shows its shares, or reports them as lost
 //	ceremony.go  takes part in making the key, step by step, with transactions
 //	reshare.go   passes the key on to later committees, and takes it over from earlier ones
 //	shares.go    the shares of the present and the last generation of holders
@@ -22,8 +23,8 @@
 // The shares are nowhere on the disk. The node computes them again from the ledger when it starts, with a secret that
 // follows from its identity and a seed in a file. Each generation of holders has a seed of its own. When others have taken
 // over, the node answers for a short time longer, for readers who do not know yet. Then it erases the seed, and nobody can
-// compute these shares any more, even with the node's identity. If a seed is lost before, the node has no shares until the
-// key is next passed on.
+// compute these shares any more, even with the node's identity. If a seed is lost before, the node tells the ledger, which has the
+// others deal new shares. Before version 8 of the rules, it has none until the key is next passed on.
 //
 // # Layout
 //

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -49,13 +50,12 @@ type Holder struct {
 	wake   chan struct{} // has an element when the ledger has something new for Run
 	limits *requestLimits
 	turns  chan struct{} // has an element for each request that is being answered
-	lost   uint32        // the last generation whose secret was lost; Run owns it
 
 	// mu guards the fields below.
 	mu      sync.Mutex
-	held    map[uint32]heldShares // by generation
-	serving uint32                // the generation that answers readers
-	blockAt time.Time             // time of the last block that the node has seen
+	keys    []*heldKey // by number, from 1 on
+	isIdle  bool       // the node has computed the shares that follow from its ledger
+	blockAt time.Time  // time of the last block that the node has seen
 }
 
 // New returns a holder without shares. It answers readers from now on, and takes part in making the key once Run runs.
@@ -111,12 +111,21 @@ func (h *Holder) Run(ctx context.Context) error {
 
 // takeSteps does what the ledger now wants of the node. It reports whether there is something to wait for.
 func (h *Holder) takeSteps(ctx context.Context) (waits bool, err error) {
-	waits, err = h.takeStep(ctx)
-	if err != nil {
-		return waits, err
+	h.setIdle(false)
+	defer h.setIdle(true)
+	keys, err := h.listKeys(ctx)
+	faults := []error{err}
+	for _, k := range slices.Backward(keys) {
+		more, err := k.takeSteps(ctx)
+		waits, faults = waits || more, append(faults, err)
 	}
-	passing, err := h.passKeyOn(ctx)
-	return waits || passing, err
+	return waits, errors.Join(faults...)
+}
+
+func (h *Holder) setIdle(idle bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.isIdle = idle
 }
 
 // awaitNews waits until the ledger has something new. With soon, it waits for a moment only.

@@ -3,21 +3,21 @@ package keyholder
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 
 	"github.com/floe-storage/floe/access/keygen"
 	"github.com/floe-storage/floe/committee/ledger"
 )
 
-// maxDisputes is how many former holders a node accuses at once, as the ledger allows.
+// maxDisputes is how many dealers a node accuses at once, as the ledger allows.
 const maxDisputes = 10
 
 // reshareState is what the ledger says about the holders of the network's key, and this node's part in it.
 type reshareState struct {
 	term    ledger.KeyTerm
+	attempt uint32        // that has made the present generation
+	call    *rollCall     // nil: the ledger does not call this node
 	active  bool          // this node is a holder that has confirmed its shares
 	serving *ownResharing // with which the present holders have got their shares; nil for the first generation
 	running *ownResharing // nil: the holders do not pass the key on now
@@ -32,8 +32,8 @@ type ownResharing struct {
 }
 
 // readReshareState returns nil if the network has no key.
-func (h *Holder) readReshareState(ctx context.Context) (state *reshareState, err error) {
-	err = h.cfg.Ledger.View(ctx, func(r ledger.Reader, _ uint64) error {
+func (h *heldKey) readReshareState(ctx context.Context) (state *reshareState, err error) {
+	err = h.view(ctx, func(r ledger.Reader, _ uint64) error {
 		state = nil
 		s := &reshareState{}
 		var err error
@@ -45,11 +45,21 @@ func (h *Holder) readReshareState(ctx context.Context) (state *reshareState, err
 			return err
 		}
 		s.active = isActive(&k, h.cfg.Self)
-		if s.term.Generation > 1 {
+		if s.call, err = h.readRollCall(r, &k); err != nil {
+			return err
+		}
+		if s.term.Generation == 1 {
+			first, err := ledger.ReadCeremony(r, 0)
+			if err != nil {
+				return err
+			}
+			s.attempt = first.Attempt
+		} else {
 			past, err := ledger.ReadPastResharing(r, s.term.Generation)
 			if err != nil {
 				return err
 			}
+			s.attempt = past.Attempt
 			if s.serving, err = h.newResharing(r, past); err != nil {
 				return err
 			}
@@ -68,14 +78,15 @@ func (h *Holder) readReshareState(ctx context.Context) (state *reshareState, err
 }
 
 // newResharing finds the node's part in a resharing. It reads the board only if the node has something to compute.
-func (h *Holder) newResharing(r ledger.Reader, s ledger.Resharing) (*ownResharing, error) {
+func (h *heldKey) newResharing(r ledger.Reader, s ledger.Resharing) (*ownResharing, error) {
 	out := &ownResharing{
 		Resharing: s,
 		member:    slices.IndexFunc(s.Members, func(m ledger.CeremonyMember) bool { return m.Node == h.cfg.Self }),
 		former:    slices.IndexFunc(s.Former, func(f ledger.FormerHolder) bool { return f.Node == h.cfg.Self }),
 	}
 	deals := s.Step == ledger.StepDeal && out.mustDeal()
-	if !deals && (!out.hasJoined() || s.Step <= ledger.StepDeal || h.hasShares(s.Generation, s.Attempt)) {
+	isSettled := h.hasShares(s.Generation, s.Attempt) || h.isLacking(s.Generation, s.Attempt)
+	if !deals && (!out.hasJoined() || s.Step <= ledger.StepDeal || isSettled) {
 		return out, nil
 	}
 	var err error
@@ -100,16 +111,16 @@ func ignoreNotFound(err error) error {
 }
 
 // passKeyOn does this node's part in passing the network's key on. It reports whether there is something to wait for.
-func (h *Holder) passKeyOn(ctx context.Context) (waits bool, err error) {
+func (h *heldKey) passKeyOn(ctx context.Context) (waits bool, err error) {
 	s, err := h.readReshareState(ctx)
 	if err != nil || s == nil {
 		return false, err
 	}
 	h.switchGeneration(s.term)
 	if h.cfg.Dir == "" {
-		return false, nil
+		return false, h.answerCall(ctx, s)
 	}
-	if s.serving != nil && s.serving.hasJoined() {
+	if s.serving != nil && s.serving.member >= 0 {
 		if err := h.takeShares(ctx, s.serving); err != nil {
 			return false, err
 		}
@@ -118,6 +129,9 @@ func (h *Holder) passKeyOn(ctx context.Context) (waits bool, err error) {
 				return true, err
 			}
 		}
+	}
+	if err := h.answerCall(ctx, s); err != nil {
+		return true, err
 	}
 	if s.running != nil {
 		if err := h.takeResharingStep(ctx, s.running); err != nil {
@@ -128,11 +142,11 @@ func (h *Holder) passKeyOn(ctx context.Context) (waits bool, err error) {
 }
 
 // takeResharingStep does this node's part of the present step.
-func (h *Holder) takeResharingStep(ctx context.Context, r *ownResharing) error {
+func (h *heldKey) takeResharingStep(ctx context.Context, r *ownResharing) error {
 	if r.Step == ledger.StepDeal {
 		return h.dealShares(ctx, r)
 	}
-	if r.member < 0 || r.Step != ledger.StepJoin && !r.hasJoined() {
+	if r.member < 0 || r.Step != ledger.StepJoin && !r.hasJoined() || h.isLacking(r.Generation, r.Attempt) {
 		return nil
 	}
 	done := r.Members[r.member].Next > r.Step
@@ -160,7 +174,7 @@ func (h *Holder) takeResharingStep(ctx context.Context, r *ownResharing) error {
 }
 
 // dealShares passes the node's shares on to the next holders.
-func (h *Holder) dealShares(ctx context.Context, r *ownResharing) error {
+func (h *heldKey) dealShares(ctx context.Context, r *ownResharing) error {
 	shares := h.sharesOfGeneration(r.Generation - 1)
 	if !r.mustDeal() || len(shares) == 0 {
 		return nil
@@ -181,17 +195,17 @@ func (h *Holder) dealShares(ctx context.Context, r *ownResharing) error {
 }
 
 // checkShares accuses the former holders that have dealt wrong shares to this node.
-func (h *Holder) checkShares(ctx context.Context, r *ownResharing) error {
-	receiver, err := h.loadReceiver(r.Generation)
-	if err != nil {
+func (h *heldKey) checkShares(ctx context.Context, r *ownResharing) error {
+	receiver, ok, err := h.receiverOf(ctx, r)
+	if !ok {
 		return err
 	}
 	read, err := keygen.Read(r.board)
 	if err != nil {
 		return err
 	}
-	found, err := read.Check(rand.Reader, r.member, receiver)
-	if err != nil {
+	found, ok, err := h.findDisputes(ctx, read, r.member, receiver, r.Generation, r.Attempt)
+	if !ok {
 		return err
 	}
 	m := ledger.CheckResharing{Node: h.cfg.Self, Generation: r.Generation, Attempt: r.Attempt}
@@ -205,16 +219,12 @@ func (h *Holder) checkShares(ctx context.Context, r *ownResharing) error {
 }
 
 // takeShares computes the node's shares, unless it has them.
-func (h *Holder) takeShares(ctx context.Context, r *ownResharing) error {
-	if h.hasShares(r.Generation, r.Attempt) {
+func (h *heldKey) takeShares(ctx context.Context, r *ownResharing) error {
+	if h.hasShares(r.Generation, r.Attempt) || h.isLacking(r.Generation, r.Attempt) {
 		return nil
 	}
-	receiver, err := h.loadReceiver(r.Generation)
-	if errors.Is(err, fs.ErrNotExist) {
-		h.noteLoss(ctx, r.Generation)
-		return nil
-	}
-	if err != nil {
+	receiver, ok, err := h.receiverOf(ctx, r)
+	if !ok {
 		return err
 	}
 	read, err := keygen.Read(r.board)
@@ -227,27 +237,31 @@ func (h *Holder) takeShares(ctx context.Context, r *ownResharing) error {
 	}
 	shares, err := read.Shares(o, r.member, receiver)
 	if err != nil {
-		return err
+		h.noteLack(ctx, r.Generation, r.Attempt, err)
+		return nil
 	}
-	h.keepShares(o.Key, shares, r.Generation, r.Attempt)
-	h.cfg.Logger.InfoContext(ctx, "this node holds a part of the key for readers", "seats", len(shares), "generation", r.Generation)
+	h.keepShares(ctx, o.Key, shares, r.Generation, r.Attempt)
 	return nil
 }
 
-// noteLoss logs once that the node cannot compute its shares.
-func (h *Holder) noteLoss(ctx context.Context, generation uint32) {
-	if h.lost == generation {
-		return
+// receiverOf returns the secret with which the node has joined a resharing. It returns false if the node has none.
+func (h *heldKey) receiverOf(ctx context.Context, r *ownResharing) (keygen.Receiver, bool, error) {
+	if !r.hasJoined() {
+		h.noteLack(ctx, r.Generation, r.Attempt, errNotJoined)
+		return keygen.Receiver{}, false, nil
 	}
-	h.lost = generation
-	h.cfg.Logger.WarnContext(ctx, "the secret is gone with which this node received its part of the key for readers; it gets another one when the key is next passed on",
-		"generation", generation)
+	receiver, err := h.publishedReceiver(r.Generation, r.board.Members[r.member].Key)
+	if isGone(err) {
+		h.noteLack(ctx, r.Generation, r.Attempt, err)
+		return receiver, false, nil
+	}
+	return receiver, err == nil, err
 }
 
 // confirmShares says that the node's shares are right.
-func (h *Holder) confirmShares(ctx context.Context, r *ownResharing) error {
+func (h *heldKey) confirmShares(ctx context.Context, r *ownResharing) error {
 	k, ok := h.keyOfGeneration(r.Generation)
-	if !ok {
+	if !ok || !h.hasShares(r.Generation, r.Attempt) {
 		return nil
 	}
 	return h.send(ctx, ledger.ConfirmResharing{Node: h.cfg.Self, Generation: r.Generation, Attempt: r.Attempt, Points: k.Bytes()})
@@ -255,7 +269,7 @@ func (h *Holder) confirmShares(ctx context.Context, r *ownResharing) error {
 
 // forgetFormer erases the shares of former generations, and what could compute them again. Until some time after new
 // holders have taken over, it waits.
-func (h *Holder) forgetFormer(t ledger.KeyTerm) (waits bool, err error) {
+func (h *heldKey) forgetFormer(t ledger.KeyTerm) (waits bool, err error) {
 	if t.Generation == 1 {
 		return false, nil
 	}

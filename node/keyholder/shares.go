@@ -1,6 +1,8 @@
 package keyholder
 
 import (
+	"context"
+	"slices"
 	"time"
 
 	"github.com/floe-storage/floe/access/ibe"
@@ -21,35 +23,34 @@ type heldShares struct {
 	id      [32]byte // request.KeyID of the network's key
 	key     ibe.NetworkKey
 	shares  []ibe.Share
-	attempt uint32 // of the resharing; 0 for the first generation
+	attempt uint32 // of the ceremony or resharing
 }
 
 // keepShares keeps the shares of a generation in memory.
-func (h *Holder) keepShares(k ibe.NetworkKey, shares []ibe.Share, generation, attempt uint32) {
+func (h *heldKey) keepShares(ctx context.Context, k ibe.NetworkKey, shares []ibe.Share, generation, attempt uint32) {
+	h.cfg.Logger.InfoContext(ctx, "this node holds a part of the key for readers", "key", h.number, "seats", len(shares), "generation", generation)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.held == nil {
-		h.held = map[uint32]heldShares{}
-	}
+	h.awaitsProofs = false
 	h.held[generation] = heldShares{request.KeyID(k.Public()), k, shares, attempt}
 }
 
 // hasShares reports whether the node has its shares from an attempt to make a generation.
-func (h *Holder) hasShares(generation, attempt uint32) bool {
+func (h *heldKey) hasShares(generation, attempt uint32) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	held, ok := h.held[generation]
 	return ok && held.attempt == attempt
 }
 
-func (h *Holder) sharesOfGeneration(generation uint32) []ibe.Share {
+func (h *heldKey) sharesOfGeneration(generation uint32) []ibe.Share {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.held[generation].shares
 }
 
 // keyOfGeneration returns the network's key as a generation has it. It returns false if the node has no shares of it.
-func (h *Holder) keyOfGeneration(generation uint32) (ibe.NetworkKey, bool) {
+func (h *heldKey) keyOfGeneration(generation uint32) (ibe.NetworkKey, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	held, ok := h.held[generation]
@@ -57,7 +58,7 @@ func (h *Holder) keyOfGeneration(generation uint32) (ibe.NetworkKey, bool) {
 }
 
 // dropShares forgets the shares of all generations before the given one.
-func (h *Holder) dropShares(before uint32) {
+func (h *heldKey) dropShares(before uint32) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for generation := range h.held {
@@ -68,40 +69,57 @@ func (h *Holder) dropShares(before uint32) {
 }
 
 // switchGeneration records which generation of holders answers readers.
-func (h *Holder) switchGeneration(t ledger.KeyTerm) {
+func (h *heldKey) switchGeneration(t ledger.KeyTerm) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.serving = t.Generation
 }
 
-// Seats returns how many shares of the network's key the node can use.
+// Seats returns how many shares of the network's current key the node can use.
 func (h *Holder) Seats() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return len(h.held[h.serving].shares)
+	if len(h.keys) == 0 {
+		return 0
+	}
+	k := h.keys[len(h.keys)-1]
+	return len(k.held[k.serving].shares)
 }
 
 // inGrace reports whether former holders still answer.
-func (h *Holder) inGrace(t ledger.KeyTerm) bool {
+func (h *heldKey) inGrace(t ledger.KeyTerm) bool {
 	return h.lastBlock().Before(time.UnixMilli(int64(t.Time)).Add(grace)) //nolint:gosec // of a valid block: below 2^63
 }
 
-// holdsKey reports whether the node has any shares of a key.
-func (h *Holder) holdsKey(id [32]byte) bool {
+// findKey returns the node's part in the key with a request.KeyID, or nil if it has no shares of it.
+func (h *Holder) findKey(id [32]byte) *heldKey {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, held := range h.held {
-		if held.id == id {
-			return true
+	for _, k := range slices.Backward(h.keys) {
+		for _, held := range k.held {
+			if held.id == id {
+				return k
+			}
 		}
 	}
-	return false
+	return nil
+}
+
+// refuseWithoutShares returns the answer of a node that lacks the shares for a request. Readers wait if it may be about to
+// compute them.
+func (h *Holder) refuseWithoutShares() error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !h.isIdle || time.Since(h.blockAt) > maxStale {
+		return busy(stepPause, "this node has no part of that key yet")
+	}
+	return wire.Errorf(wire.CodeNotFound, "this node has no part of that key")
 }
 
 // sharesFor returns the shares with which the node answers a reader that counts on the holders of a generation. 0 means
 // that the reader does not say. Then it is an older program, which may have read the holders a while ago. It can use the new
 // shares all the same if they are of the seats that the node had before.
-func (h *Holder) sharesFor(state ledger.Reader, t ledger.KeyTerm, generation uint32, minHeight uint64) ([]ibe.Share, error) {
+func (h *heldKey) sharesFor(state ledger.Reader, t ledger.KeyTerm, generation uint32, minHeight uint64) ([]ibe.Share, error) {
 	if generation == 0 {
 		changed := time.UnixMilli(int64(t.Time)) //nolint:gosec // of a valid block: below 2^63
 		if wait := changed.Add(oldView).Sub(h.lastBlock()); t.Generation > 1 && minHeight >= t.Height && wait > 0 && !h.keepsSeats(state, t) {
@@ -115,11 +133,14 @@ func (h *Holder) sharesFor(state ledger.Reader, t ledger.KeyTerm, generation uin
 	if shares := h.sharesOfGeneration(generation); len(shares) > 0 && (generation == t.Generation || former) {
 		return shares, nil
 	}
+	if generation == t.Generation {
+		return nil, h.refuseWithoutShares()
+	}
 	return nil, wire.Errorf(wire.CodeNotFound, "this node has no part of that key now")
 }
 
 // keepsSeats reports whether the node has the same seats as before the key was last passed on.
-func (h *Holder) keepsSeats(state ledger.Reader, t ledger.KeyTerm) bool {
+func (h *heldKey) keepsSeats(state ledger.Reader, t ledger.KeyTerm) bool {
 	before, err := ledger.ReadKeyOf(state, t.Generation-1)
 	if err != nil {
 		return false

@@ -21,7 +21,7 @@ func TestReceiverSeeds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &Holder{cfg: Config{Identity: id, Dir: filepath.Join(t.TempDir(), "shares")}}
+	h := &heldKey{number: 1, Holder: &Holder{cfg: Config{Identity: id, Dir: filepath.Join(t.TempDir(), "shares")}}}
 	if _, err := h.loadReceiver(2); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("before the first one: got %v, want ErrNotExist", err)
 	}
@@ -36,7 +36,7 @@ func TestReceiverSeeds(t *testing.T) {
 	if again, err := h.loadReceiver(2); err != nil || again != first {
 		t.Errorf("after a restart: another secret, or %v", err)
 	}
-	if info, err := os.Stat(h.seedFile(2)); err != nil || info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(h.filesFor(2)[0]); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("got %v, %v, want a private file", info, err)
 	}
 	if later, err := h.makeReceiver(2 + 2*seedSlots); err != nil || later == first {
@@ -45,13 +45,24 @@ func TestReceiverSeeds(t *testing.T) {
 	if _, err := h.loadReceiver(2); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the secret is still there after another one has replaced it: %v", err)
 	}
-	if _, err := h.makeReceiver(2); err != nil {
+	if _, err := h.makeReceiver(2); err == nil {
+		t.Error("a node whose ledger is behind has replaced a later seed")
+	}
+	second := &heldKey{number: 2, Holder: h.Holder}
+	other, err := second.makeReceiver(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := h.makeReceiver(1); err != nil {
 		t.Fatal(err)
 	}
 	if err := h.eraseReceivers(3); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := h.loadReceiver(2); !errors.Is(err, fs.ErrNotExist) {
+	if kept, err := second.loadReceiver(1); err != nil || kept != other {
+		t.Errorf("the secret for another key is gone: %v", err)
+	}
+	if _, err := h.loadReceiver(1); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("after erasing: got %v, want ErrNotExist", err)
 	}
 	if kept, err := h.loadReceiver(3); err != nil || kept != next {
@@ -66,7 +77,7 @@ func TestFirstReceiver(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &Holder{cfg: Config{Identity: id, Dir: t.TempDir()}}
+	h := &heldKey{number: 1, Holder: &Holder{cfg: Config{Identity: id, Dir: t.TempDir()}}}
 	for _, passesOn := range []bool{false, true} {
 		made, err := h.newFirstReceiver(passesOn)
 		if err != nil {
@@ -104,7 +115,7 @@ func TestSharesForReaders(t *testing.T) {
 		{"an old program just after it", 0, 50, oldView - 1, 0, wire.CodeBusy},
 		{"an old program later", 0, 50, oldView, 3, 0},
 	} {
-		h := &Holder{blockAt: changed.Add(tt.after), held: map[uint32]heldShares{}}
+		h := &heldKey{Holder: &Holder{blockAt: changed.Add(tt.after)}, held: map[uint32]heldShares{}}
 		for g := range uint32(5) {
 			h.held[g] = heldShares{shares: []ibe.Share{{Seat: uint16(g)}}}
 		}

@@ -36,6 +36,12 @@ type world struct {
 // newWorld returns a world whose members have not made the key yet. They pass it on in each epoch.
 func newWorld(t *testing.T, rule policy.Expression) *world {
 	t.Helper()
+	return newWorldBy(t, rule, ledger.LatestVersion(), 100_000) // as many blocks pass in that time
+}
+
+// newWorldBy is newWorld with a version of the ledger's rules, and epochs of so many ms.
+func newWorldBy(t *testing.T, rule policy.Expression, version, epoch uint64) *world {
+	t.Helper()
 	w := &world{t: t, dir: t.TempDir()}
 	w.hosts = p2ptest.New(t, members+1, func(_ int, cfg *p2p.Config) { cfg.Network = rpctest.ChainID })
 	var founders []ledger.Founder
@@ -46,9 +52,11 @@ func newWorld(t *testing.T, rule policy.Expression) *world {
 		founders = append(founders, f)
 	}
 	g := rpctest.Genesis(13, founders...)
-	g.Time, g.Version = uint64(time.Now().UnixMilli()), ledger.LatestVersion()
-	g.Params.EpochDuration = 100_000 // ms; as many blocks pass in that time
-	g.KeyRules = ledger.KeyRules{Epochs: 1, FaultPenalty: 500}
+	g.Time, g.Version = uint64(time.Now().UnixMilli()), version
+	g.Params.EpochDuration = epoch
+	if version > 4 {
+		g.KeyRules = ledger.KeyRules{Epochs: 1, FaultPenalty: 500}
+	}
 	w.chain = rpctest.New(t, g)
 	for i := range members {
 		w.senders[i] = ledgerrpc.NewWallet(w.chain, rpctest.Account(byte(i)))

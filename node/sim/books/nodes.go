@@ -76,7 +76,8 @@ func (x *txExecution) doNodes(m ledger.Message) ledger.Code {
 	case ledger.ProposeParams, ledger.VoteUpgrade, ledger.UpdateProtocol, ledger.AnnounceDenyList, ledger.UpdateDenyList, ledger.DeleteDenied:
 		x.blind = true // they move no FROST, and the ledger reports what follows from them
 	case ledger.JoinCeremony, ledger.DealShares, ledger.CheckShares, ledger.ConfirmKey, ledger.AccuseDealers,
-		ledger.JoinResharing, ledger.DealResharing, ledger.CheckResharing, ledger.ConfirmResharing, ledger.ReportReleases:
+		ledger.JoinResharing, ledger.DealResharing, ledger.CheckResharing, ledger.ConfirmResharing, ledger.ReportReleases,
+		ledger.ForKey, ledger.ShowShares, ledger.ReportLostShares, ledger.VoteNextKey:
 		x.blind = true // likewise
 	case ledger.ReportKeyLie:
 		x.blind = true // the books do not check the proof
