@@ -138,6 +138,9 @@ func (n *Node) chainStatus(ctx context.Context, s *admin.Status) error {
 		if err != nil {
 			return err
 		}
+		if s.Key, err = n.keyStatus(r); err != nil {
+			return err
+		}
 		s.Stake, err = n.stakeStatus(r, d)
 		return err
 	})

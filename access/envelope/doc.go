@@ -18,7 +18,9 @@
 //	KEY        SHA-256 of the network's key
 //	BODY       the file's key of 16 bytes, wrapped as package access/ibe describes
 //
-// Everything that is needed to open a file comes from its header and from the ledger. The header can have other
+// If the network's key is retired, the file's author can keep a spare lock beside the file: see spare.go.
+//
+// Everything else that is needed to open a file comes from its header and from the ledger. The header can have other
 // recipients beside, such as the owner's age key. Then the owner can open the file without the network.
 //
 // # Invariants

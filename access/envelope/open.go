@@ -8,14 +8,21 @@ import (
 	"github.com/floe-storage/floe/access/ibe"
 )
 
-// ErrDenied says that a policy does not allow the reader to open a file. Its text has the reason.
-var ErrDenied = errors.New("envelope: the policy does not allow it")
+var (
+	// ErrDenied says that a policy does not allow the reader to open a file. Its text has the reason.
+	ErrDenied = errors.New("envelope: the policy does not allow it")
+	// ErrNoSuchKey says that a lock names a key that the network has never had.
+	ErrNoSuchKey = errors.New("the network has no such key")
+)
 
 // Identity opens files whose policy allows the reader. It implements [age.Identity].
 type Identity struct {
 	// Derive returns the key for a lock, with the network's public key. If the policy does not allow the reader to
 	// have it, the error is [ErrDenied], and the next lock is tried. Any other error ends the attempt.
 	Derive func(l Lock) (ibe.PublicKey, ibe.IdentityKey, error)
+	// Spares returns the file's header, and the spares for a lock of it; see [NewSpare]. They are tried before the lock
+	// itself. Nil: there are none.
+	Spares func(l Lock) (header []byte, spares []string, err error)
 }
 
 // Unwrap implements [age.Identity]. If the file has no lock, or if all of them are denied, the error is
@@ -30,7 +37,14 @@ func (i *Identity) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
+		fileKey, spareErr := i.openSpares(l)
+		if fileKey != nil {
+			return fileKey, nil
+		}
 		public, key, err := i.Derive(l)
+		if err != nil && spareErr != nil { // the lock's own key may be dead, which is no news
+			err = spareErr
+		}
 		if errors.Is(err, ErrDenied) {
 			refusals = append(refusals, err)
 			continue

@@ -62,6 +62,10 @@ func Metrics(status func() Status) prometheus.Collector {
 	add(gauge, "audit_score", "Share of what the other members have compared with this node in the running epoch that was right; 1 before anything is compared.", func(s Status) float64 { return s.Audits.Score.Share() })
 	add(gauge, "audit_members_compared", "Other members with which something was compared in the running epoch.", func(s Status) float64 { return float64(s.Audits.CountCompared()) })
 	add(gauge, "audit_members_lacking", "Of these, members that lack something or do not answer.", func(s Status) float64 { return float64(s.Audits.CountLacking()) })
+	add(gauge, "key_shares_held", "Shares of the network's key for policies that this node has.", func(s Status) float64 { return float64(s.Key.Held) })
+	add(gauge, "key_shares_needed", "Shares of that key that open a file together; 0 if there is no key.", func(s Status) float64 { return float64(s.Key.Needed) })
+	add(gauge, "key_shares_spare", "Shares that the key can still lose.", func(s Status) float64 { return float64(s.Key.Spare) })
+	add(gauge, "key_warning", "1 if few shares are left, the key is not made, or this node lacks its shares.", func(s Status) float64 { return boolValue(s.Key.Warning != "") })
 	counter := prometheus.CounterValue
 	add(counter, "gossip_announced_total", "Announcements of this node.", func(s Status) float64 { return float64(s.Gossip.Announced) })
 	add(counter, "gossip_heard_total", "Announcements of other members.", func(s Status) float64 { return float64(s.Gossip.Heard) })

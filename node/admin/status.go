@@ -37,6 +37,7 @@ type Status struct {
 	Court   Court   `json:"court"`
 	Audits  Audits  `json:"audits"`
 	Network Network `json:"network"`
+	Key     Key     `json:"key"`
 
 	// Fault says what has ended a part of the node; "" while all is well.
 	Fault string `json:"fault,omitempty"`

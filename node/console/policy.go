@@ -8,6 +8,7 @@ import (
 	"github.com/floe-storage/floe/access/policy"
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/committee/ledger"
+	"github.com/floe-storage/floe/internal/keystate"
 	"github.com/floe-storage/floe/node/describe"
 )
 
@@ -18,6 +19,7 @@ type policyView struct {
 	Rule   string             `json:"rule"`
 	Frozen bool               `json:"frozen"`
 	Offers []offerRow         `json:"offers,omitempty"`
+	Key    string             `json:"key,omitempty"`  // the state of the network's key, in words
 	File   string             `json:"file,omitempty"` // a blob that the link to the page names
 	Name   string             `json:"name,omitempty"` // of the file, by whoever has made the link
 }
@@ -40,7 +42,11 @@ func (c *Console) buildPolicy(ctx context.Context, v visit) (*page, error) {
 	}
 	view := &policyView{}
 	if err := c.cfg.Ledger.View(ctx, func(r ledger.Reader, _ uint64) (err error) {
-		*view, err = readPolicyView(r, id)
+		if *view, err = readPolicyView(r, id); err != nil {
+			return err
+		}
+		key, err := keystate.Read(r)
+		view.Key = key.Says
 		return err
 	}); err != nil {
 		return nil, orNotThere(err, "It may have been deleted.", "The ledger has no policy %v.", id)

@@ -2,6 +2,8 @@ package httpapi
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -30,6 +32,11 @@ type KeySource interface {
 	FindAnnouncement(ctx context.Context, r *request.Request) (*keyclient.Announcement, error)
 	// SendAnnouncement puts on the ledger what the reader has signed.
 	SendAnnouncement(ctx context.Context, r *request.Request, tx []byte) error
+}
+
+// retiredKeySource is a KeySource that has retired keys, too. *keyclient.Client implements it.
+type retiredKeySource interface {
+	NetworkKeyWithID(ctx context.Context, id [32]byte) (ibe.NetworkKey, bool, error)
 }
 
 // NetworkKeyReport is the answer of GET /v1/keys.
@@ -88,10 +95,14 @@ func (a *api) keyRoutes() []route {
 			Operation: openapi.Operation{
 				Method: http.MethodGet, Path: "/v1/keys", ID: "get_network_key", Tag: tagRead,
 				Doc: "Returns the network's key, under which files for the readers of a policy are encrypted.",
+				Params: []openapi.Param{{
+					Name: "id", In: openapi.InQuery,
+					Doc: "The SHA-256 of a key in hexadecimal, from the header of a file. If the network has that key, also as a retired one, it is the answer.",
+				}},
 				Answers: []openapi.Answer{{
 					Status: http.StatusOK, Doc: "The network's key.", Contents: openapi.JSON[NetworkKeyReport](),
 				}},
-				Faults: ledgerFaults(fault(http.StatusNotFound, reasonNoKey), fault(http.StatusTooManyRequests, reasonBusy)),
+				Faults: ledgerFaults(fault(http.StatusBadRequest, reasonMalformed), fault(http.StatusNotFound, reasonNoKey), fault(http.StatusTooManyRequests, reasonBusy)),
 			},
 			role: Aggregator, handle: a.limitRequests(a.reads, a.getNetworkKey),
 		},
@@ -115,13 +126,28 @@ func (a *api) keyRoutes() []route {
 func (a *api) getNetworkKey(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), a.patience)
 	defer cancel()
-	k, err := a.keys.NetworkKey(ctx)
+	id, err := hex.DecodeString(r.URL.Query().Get("id"))
+	if err != nil || len(id) != 0 && len(id) != sha256.Size {
+		a.answerProblem(w, r, malformedProblem("the ID of a key is 64 hexadecimal digits"))
+		return
+	}
+	k, err := a.findNetworkKey(ctx, id)
 	if err != nil {
 		a.answerProblem(w, r, keyProblem(err))
 		return
 	}
 	public := k.Public().Bytes()
 	a.answerKeys(w, r, NetworkKeyReport{PublicKey: public[:]})
+}
+
+// findNetworkKey returns the key with an ID. If the ID is empty or of no key, it returns the current one.
+func (a *api) findNetworkKey(ctx context.Context, id []byte) (ibe.NetworkKey, error) {
+	if source, ok := a.keys.(retiredKeySource); ok && len(id) > 0 {
+		if k, found, err := source.NetworkKeyWithID(ctx, [sha256.Size]byte(id)); found || err != nil {
+			return k, err
+		}
+	}
+	return a.keys.NetworkKey(ctx)
 }
 
 // postKeys is POST /v1/keys.

@@ -38,6 +38,8 @@ type Config struct {
 	Lied func(ledger.ReportKeyLie)
 }
 
+var errNoAccount = errors.New("keyclient: no account to read with")
+
 // Client gets keys for an account.
 type Client struct {
 	cfg  Config
@@ -45,8 +47,8 @@ type Client struct {
 
 	// mu guards the fields below.
 	mu      sync.Mutex
-	key     *networkKey // nil: not read yet
-	session *session    // nil: none yet
+	keys    map[[32]byte]*networkKey // by ID, and by currentID
+	session *session                 // nil: none yet
 }
 
 // New returns a client. It need not be closed.
@@ -67,11 +69,11 @@ type KeyResult struct {
 // them: [ErrNoKey], or nobody answers for the ledger.
 func (c *Client) Keys(ctx context.Context, items []request.Item) ([]KeyResult, error) {
 	if c.cfg.Account == nil {
-		return nil, errors.New("keyclient: no account to read with")
+		return nil, errNoAccount
 	}
 	var out []KeyResult
 	for chunk := range slices.Chunk(items, request.MaxItems) {
-		keys, err := c.fetchKeys(ctx, chunk)
+		keys, err := c.fetchKeys(ctx, currentID, chunk, untilDecided)
 		if err != nil {
 			return nil, err
 		}
@@ -81,8 +83,8 @@ func (c *Client) Keys(ctx context.Context, items []request.Item) ([]KeyResult, e
 }
 
 // fetchKeys gets the keys of as many items as one request may have.
-func (c *Client) fetchKeys(ctx context.Context, items []request.Item) ([]KeyResult, error) {
-	k, err := c.networkKey(ctx)
+func (c *Client) fetchKeys(ctx context.Context, id [32]byte, items []request.Item, until goal) ([]KeyResult, error) {
+	k, err := c.networkKey(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -91,13 +93,13 @@ func (c *Client) fetchKeys(ctx context.Context, items []request.Item) ([]KeyResu
 		return nil, err
 	}
 	r, strict, err := c.newRequest(ctx, k, items, requester)
-	if err == nil && strict {
+	if err == nil && strict && !k.isLost() {
 		err = c.announceReleases(ctx, r)
 	}
 	if err != nil {
 		return nil, err
 	}
-	found, err := c.Collect(ctx, r)
+	found, err := c.collect(ctx, r, until)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +131,7 @@ func (c *Client) newRequest(ctx context.Context, k *networkKey, items []request.
 		return nil, false, err
 	}
 	r = &request.Request{
-		Permit: s.permit, Key: request.KeyID(k.points.Public()), Items: items, To: requester.Key.Bytes(),
+		Permit: s.permit, Key: k.id, Items: items, To: requester.Key.Bytes(),
 		Issued: uint64(time.Now().UnixMilli()),
 	} //nolint:gosec // after 1970
 	if err := ledgerrpc.ViewAhead(ctx, c.cfg.Ledger, ledger.AuditLevelWants(policies...), func(state ledger.Reader, height uint64) error {
@@ -149,7 +151,7 @@ func (c *Client) newRequest(ctx context.Context, k *networkKey, items []request.
 // Recipient returns the age recipient that encrypts a file to the readers whom a policy allows. If the network has no key
 // yet, the error is [ErrNoKey].
 func (c *Client) Recipient(ctx context.Context, item request.Item) (*envelope.Recipient, error) {
-	k, err := c.networkKey(ctx)
+	k, err := c.currentKey(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -159,23 +161,27 @@ func (c *Client) Recipient(ctx context.Context, item request.Item) (*envelope.Re
 // Identity returns the age identity that opens the files that the account may read. It asks the network while ctx lasts.
 func (c *Client) Identity(ctx context.Context) *envelope.Identity {
 	return &envelope.Identity{Derive: func(l envelope.Lock) (ibe.PublicKey, ibe.IdentityKey, error) {
-		return c.deriveKey(ctx, l)
+		return c.deriveKey(ctx, l, untilDecided)
 	}}
 }
 
-func (c *Client) deriveKey(ctx context.Context, l envelope.Lock) (public ibe.PublicKey, key ibe.IdentityKey, err error) {
+func (c *Client) deriveKey(ctx context.Context, l envelope.Lock, until goal) (public ibe.PublicKey, key ibe.IdentityKey, err error) {
 	if own := c.cfg.Host.Network(); l.Network != own {
 		return public, key, fmt.Errorf("%w: it is for network %q, and this is %q", ErrDenied, l.Network, own)
 	}
-	k, err := c.networkKey(ctx)
+	k, err := c.networkKey(ctx, l.Key)
+	if errors.Is(err, envelope.ErrNoSuchKey) || err == nil && k.id != l.Key {
+		return public, key, fmt.Errorf("%w: %w", ErrDenied, envelope.ErrNoSuchKey)
+	}
 	if err != nil {
 		return public, key, err
 	}
-	if public = k.points.Public(); request.KeyID(public) != l.Key {
-		return public, key, fmt.Errorf("%w: the network has no such key", envelope.ErrDenied)
+	if c.cfg.Account == nil {
+		return public, key, errNoAccount
 	}
+	public = k.points.Public()
 	fetch := func() (ibe.IdentityKey, error) {
-		keys, err := c.Keys(ctx, []request.Item{l.Item})
+		keys, err := c.fetchKeys(ctx, k.id, []request.Item{l.Item}, until)
 		if err != nil {
 			return ibe.IdentityKey{}, err
 		}

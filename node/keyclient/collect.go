@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/floe-storage/floe/access/envelope"
 	"github.com/floe-storage/floe/access/ibe"
 	"github.com/floe-storage/floe/access/policy"
 	"github.com/floe-storage/floe/access/request"
@@ -21,6 +22,18 @@ import (
 const (
 	holderTimeout = 12 * time.Second       // for one holder to answer
 	hedgeAfter    = 300 * time.Millisecond // then one more holder is asked
+
+	// readyPatience is how long a reader waits for holders that are starting, behind or busy. It is less than request.Window.
+	readyPatience = 40 * time.Second
+	readyPause    = 500 * time.Millisecond // until they are asked again; it doubles, up to 4 times as much
+)
+
+// goal says how long a collection goes on.
+type goal bool
+
+const (
+	untilDecided goal = false // each item has a key, or cannot get one
+	untilQuorum  goal = true  // besides, enough holders have answered to show that the network's key can be used
 )
 
 // Receipt is the answer that a holder has signed.
@@ -36,18 +49,23 @@ type Collection struct {
 	Lies     []ledger.ReportKeyLie // show that holders have sent wrong parts of keys
 }
 
-// Collect sends a request to as many holders as needed. It cannot open the keys unless it has made the request. The error
-// is about the whole request: it is malformed, or nobody answers for the ledger.
+// Collect sends a request to as many holders as needed. It cannot open the keys unless it has made the request. It waits
+// for holders that may soon be ready, if the others are too few. The error is
+// about the whole request: it is malformed, or nobody answers for the ledger.
 func (c *Client) Collect(ctx context.Context, r *request.Request) (*Collection, error) {
+	return c.collect(ctx, r, untilDecided)
+}
+
+func (c *Client) collect(ctx context.Context, r *request.Request, until goal) (*Collection, error) {
 	if err := r.Check(c.cfg.Host.Network(), time.Now()); err != nil {
 		return nil, err
 	}
-	k, err := c.networkKey(ctx)
+	k, err := c.networkKey(ctx, r.Key)
+	if errors.Is(err, envelope.ErrNoSuchKey) || err == nil && k.id != r.Key {
+		return nil, fmt.Errorf("%w: it names another key of the network", request.ErrPermit)
+	}
 	if err != nil {
 		return nil, err
-	}
-	if r.Key != request.KeyID(k.points.Public()) {
-		return nil, fmt.Errorf("%w: it names another key of the network", request.ErrPermit)
 	}
 	to, err := ibe.ParseRequestKey(r.To[:])
 	if err == nil && !to.Matches() { // else honest answers would look wrong
@@ -56,20 +74,44 @@ func (c *Client) Collect(ctx context.Context, r *request.Request) (*Collection, 
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", request.ErrPermit, err)
 	}
+	deadline := time.Now().Add(readyPatience)
 	for {
-		run := &collection{client: c, key: k, request: r, to: to}
+		run := &collection{client: c, key: k, request: r, to: to, until: until}
 		for _, item := range r.Items {
 			run.items = append(run.items, itemTally{identity: policy.Identity(c.cfg.Host.Network(), item.Policy, item.Resource)})
 		}
-		out := run.ask(ctx)
-		if run.decided() {
-			return out, nil
+		if k = run.askPatiently(ctx, deadline); k == nil {
+			return run.finish(), nil
 		}
-		asked := k.term.Generation
-		if k, err = c.readNetworkKey(ctx); err != nil || k.term.Generation == asked {
-			return out, nil //nolint:nilerr // out says why there are no keys
+	}
+}
+
+// askPatiently asks the holders, and then again those that may soon be ready. If the key has other holders meanwhile, it
+// returns them.
+func (r *collection) askPatiently(ctx context.Context, deadline time.Time) (changed *networkKey) {
+	order := r.key.activeHolders()
+	for pause := readyPause; ; pause = min(2*pause, 4*readyPause) {
+		if !r.key.isLost() {
+			r.ask(ctx, order)
 		}
-	} // other nodes hold the key now
+		if r.decided() {
+			return nil
+		}
+		k, err := r.client.readNetworkKey(ctx, r.key.id)
+		if err == nil && (k.term.Generation != r.key.term.Generation || !slices.Equal(k.record.Holders, r.key.record.Holders)) && time.Now().Before(deadline) {
+			return k
+		}
+		mayBeEnough := len(r.unready) > 0 && r.answered+r.key.seatsOf(r.unready) >= r.key.points.Threshold()
+		if !mayBeEnough || time.Until(deadline) < pause {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(pause):
+		}
+		order, r.unready, r.delays = r.unready, nil, nil
+	}
 }
 
 // collection is one request with the answers so far. One goroutine owns it.
@@ -82,6 +124,10 @@ type collection struct {
 	receipts []Receipt
 	lies     []ledger.ReportKeyLie
 	faults   []error
+	until    goal
+	answered int     // seats of the holders that have signed an answer
+	unready  []int   // holders that may answer soon
+	delays   []error // why these have not
 }
 
 // holderAnswer is what one holder answers.
@@ -91,13 +137,12 @@ type holderAnswer struct {
 	err    error
 }
 
-// ask asks holders until each item has a result or all holders have answered.
-func (r *collection) ask(ctx context.Context) *Collection {
+// ask asks holders until each item has a result or all of them have answered.
+func (r *collection) ask(ctx context.Context, order []int) {
 	ctx, cancel := context.WithCancel(ctx)
-	order := r.key.activeHolders()
 	rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 	answers := make(chan holderAnswer, len(order))
-	open, seats := 0, 0
+	open, seats := 0, r.answered
 	askNext := func() {
 		if len(order) == 0 {
 			return
@@ -108,7 +153,7 @@ func (r *collection) ask(ctx context.Context) *Collection {
 		seats += int(r.key.record.Holders[next].Seats)
 		go func() { answers <- r.askHolder(ctx, next) }() // ends with ctx; ask waits for its answer
 	}
-	for len(order) > 0 && seats < r.key.points.Threshold() {
+	for len(order) > 0 && (open == 0 || seats < r.key.points.Threshold()) {
 		askNext()
 	}
 	hedge := time.NewTicker(hedgeAfter)
@@ -128,30 +173,50 @@ func (r *collection) ask(ctx context.Context) *Collection {
 	for ; open > 0; open-- {
 		<-answers
 	}
+}
+
+// finish returns the results when no more answers come.
+func (r *collection) finish() *Collection {
 	out := &Collection{Receipts: r.receipts, Lies: r.lies}
-	for i := range r.items {
-		out.Results = append(out.Results, r.items[i].finish(r.faults))
+	for _, t := range r.items {
+		if r.lacksQuorum() {
+			t.result, t.reasons = nil, nil
+		}
+		if r.key.isLost() {
+			t.result = &Result{Err: ErrKeyLost}
+		}
+		out.Results = append(out.Results, t.finish(slices.Concat(r.faults, r.delays)))
 	}
 	return out
 }
 
-// decided reports whether each item has a result.
+func (r *collection) lacksQuorum() bool {
+	return r.until == untilQuorum && r.answered < r.key.points.Threshold()
+}
+
+// decided reports whether the collection has reached its goal.
 func (r *collection) decided() bool {
 	for _, t := range r.items {
 		if t.result == nil {
 			return false
 		}
 	}
-	return true
+	return !r.lacksQuorum()
 }
 
 // add adds a holder's answer. It returns false if the answer is of no use for some item.
 func (r *collection) add(a holderAnswer) bool {
 	h := r.key.record.Holders[a.holder]
 	if a.err != nil {
-		r.faults = append(r.faults, fmt.Errorf("node %v: %w", h.Node, a.err))
+		fault := fmt.Errorf("node %v: %w", h.Node, a.err)
+		if mayPass(a.err) {
+			r.unready, r.delays = append(r.unready, a.holder), append(r.delays, fault)
+		} else {
+			r.faults = append(r.faults, fault)
+		}
 		return false
 	}
+	r.answered += int(h.Seats)
 	r.receipts = append(r.receipts, Receipt{h.Peer, a.answer})
 	useful := true
 	for i := range r.items {
@@ -171,6 +236,12 @@ func (r *collection) add(a holderAnswer) bool {
 		useful = useful && a.answer.Releases[i].Code == request.Released
 	}
 	return useful
+}
+
+// mayPass reports whether a holder that has failed with an error may soon answer.
+func mayPass(err error) bool {
+	code := wire.CodeOf(err)
+	return code == wire.CodeBusy || code == wire.CodeLacking || errors.Is(err, p2p.ErrUnreachable) || errors.Is(err, p2p.ErrNoProtocol)
 }
 
 // noteLie keeps what shows that a seat's part of an item's key is wrong.

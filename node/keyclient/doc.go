@@ -18,7 +18,8 @@
 //	permit.go      the account's signature and the session key, for several requests
 //
 // The client reads the holders and the network's public key from the ledger. So it needs no configuration to open a file.
-// It asks a few holders more than needed only when some do not answer.
+// It asks a few holders more than needed only when some do not answer, and waits for those that are starting.
+// Files are encrypted under the network's current key. A file names its key, and opens as long as that has enough shares.
 //
 // # Invariants
 //

@@ -31,7 +31,7 @@ type LoggedRelease struct {
 // lie about their logs. Each reader needs more than two thirds of the nodes' seats, so a release is missing only if nearly
 // as many nodes fail.
 func (c *Client) ReleasesUnder(ctx context.Context, id committee.ObjectID, e committee.Epoch) (found []LoggedRelease, faults []error, err error) {
-	k, err := c.networkKey(ctx)
+	k, err := c.networkKey(ctx, currentID)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -175,7 +175,7 @@ type LogProof struct {
 // ProveRelease asks each holder for the proof that a release is in its log of an epoch, or that it is not. announced
 // reports whether the ledger has the reader's announcement; the ledger proves that itself, whatever the answer is.
 func (c *Client) ProveRelease(ctx context.Context, id committee.ObjectID, name [32]byte, e committee.Epoch) (announced bool, proofs []LogProof, err error) {
-	k, err := c.networkKey(ctx)
+	k, err := c.networkKey(ctx, currentID)
 	if err != nil {
 		return false, nil, err
 	}

@@ -30,8 +30,9 @@ type Sealer struct {
 }
 
 // NewSealer returns a sealer. owner can open the files, too, even if the network or the policy is gone. If the policy
-// allows the client's account to read, the sealer checks that the network opens each file. Errors: [ErrNobody],
-// [ErrNoKey], and a *ledger.Error with CodeNotFound if there is no such policy.
+// allows the client's account to read, the sealer checks that the network opens each file; otherwise, that enough
+// holders have their shares. Errors: [ErrNobody], [ErrNoKey], [ErrUnavailable],
+// and a *ledger.Error with CodeNotFound if there is no such policy.
 func (c *Client) NewSealer(ctx context.Context, id committee.ObjectID, owner *age.X25519Identity) (*Sealer, error) {
 	return c.newSealer(ctx, id, owner, withinSealer)
 }
@@ -65,9 +66,14 @@ func (c *Client) newSealer(ctx context.Context, id committee.ObjectID, owner *ag
 		return nil, err
 	}
 	s := &Sealer{to: to, owner: owner, lastLoss: view.lastLoss()}
-	public, key, err := c.deriveKey(ctx, envelope.Lock{Network: to.Network, Item: to.Item, Key: request.KeyID(to.Key)})
+	public, key, err := c.deriveKey(ctx, envelope.Lock{Network: to.Network, Item: to.Item, Key: request.KeyID(to.Key)}, untilQuorum)
 	if errors.Is(err, ErrDenied) {
 		return s, nil
+	}
+	if errors.Is(err, ErrUnavailable) {
+		if k, fault := c.currentKey(ctx); errors.Is(fault, ErrNoKey) || fault == nil && k.points.Public() != to.Key {
+			return nil, fmt.Errorf("%w: the last one was retired a moment ago", ErrNoKey)
+		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("try to open a file before it is stored: %w", err)

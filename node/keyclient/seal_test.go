@@ -29,7 +29,7 @@ func newShare(t *testing.T) ibe.Share {
 }
 
 // A sealer gives out no head that its readers could not open, whatever the network answers.
-func TestSealerTriesHeads(t *testing.T) {
+func TestFilesAreTriedOutBeforeTheyAreStored(t *testing.T) {
 	t.Parallel()
 	owner, err := age.GenerateX25519Identity()
 	if err != nil {

@@ -112,21 +112,25 @@ func TestLongDespiteAThirdOfTheSharesReadersOpenTheirFilesAndNobodyElseDoes(t *t
 				w.hosts[i].Handle(keyholder.Protocol, func(_ context.Context, _ p2p.PeerID, s *p2p.Stream) { s.Reset() })
 			}
 		}
+		patience := time.Minute
+		if tt.want != nil { // or readers wait in vain for a liar that their host shuns
+			patience = 2 * time.Second
+		}
 		var lies []ledger.ReportKeyLie
-		if err := w.askKey(0, func(l ledger.ReportKeyLie) { lies = append(lies, l) }); !errors.Is(err, tt.want) {
+		if err := w.askKey(0, patience, func(l ledger.ReportKeyLie) { lies = append(lies, l) }); !errors.Is(err, tt.want) {
 			t.Errorf("%s: the reader got %v, want %v", tt.name, err, tt.want)
 		}
 		if slices.ContainsFunc(lies, func(l ledger.ReportKeyLie) bool { return tt.change == nil || l.Node != liar }) {
 			t.Errorf("%s: the reader accuses the honest", tt.name)
 		}
-		if err := w.askKey(2, nil); err == nil || tt.want == nil && !errors.Is(err, keyclient.ErrDenied) {
+		if err := w.askKey(2, patience, nil); err == nil || tt.want == nil && !errors.Is(err, keyclient.ErrDenied) {
 			t.Errorf("%s: a stranger got %v, want ErrDenied", tt.name, err)
 		}
 	}
 }
 
 // askKey lets an account ask for a key.
-func (w *world) askKey(account byte, lied func(ledger.ReportKeyLie)) error {
+func (w *world) askKey(account byte, patience time.Duration, lied func(ledger.ReportKeyLie)) error {
 	w.t.Helper()
 	c, err := keyclient.New(keyclient.Config{Host: w.hosts[members], Ledger: w.chain, Account: ledgerrpc.NewWallet(w.chain, rpctest.Account(account)), Lied: lied})
 	if err != nil {
@@ -136,7 +140,7 @@ func (w *world) askKey(account byte, lied func(ledger.ReportKeyLie)) error {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
 	defer cancel()
 	keys, err := c.Keys(ctx, []request.Item{{Policy: w.policy, Resource: resource}})
 	if err != nil {

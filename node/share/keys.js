@@ -132,7 +132,7 @@
 
 	// unlock returns the key of a file with these locks.
 	async function unlock(locks, gateway, reader = newReader()) {
-		const answer = await send(`${gateway}/v1/keys`, {});
+		const answer = await send(`${gateway}/v1/keys?id=${toHex(locks[0].key)}`, {});
 		if (!answer.ok) throw await explain(answer);
 		const network = fromBase64((await answer.json()).publicKey), id = sha256(network), ours = locks.filter((lock) => same(lock.key, id));
 		if (!ours.length) {

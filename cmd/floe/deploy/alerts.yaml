@@ -123,6 +123,13 @@ groups:
         annotations:
           summary: "{{ $value }} nodes are full: nothing can be stored"
           action: "Make room on some of them, raise disk in node.yaml, or add nodes."
+      - alert: FloePolicyKeyAtRisk
+        expr: floe_key_warning == 1
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} warns of the key for policies"
+          action: "floe node status says why, and floe policy holders names the nodes without shares."
       - alert: FloeDiskLimitNear
         expr: floe_node_disk_used_bytes > 0.9 * floe_node_disk_limit_bytes and floe_node_disk_limit_bytes > 0
         for: 1h

@@ -39,7 +39,7 @@ func openWithAccount(a *cli.App, net *connect.Flags, s *client.Session, f *clien
 		if err != nil {
 			return nil, err
 		}
-		return bucket.OpenMarked(ctx, f, account.Identities(ctx)...)
+		return bucket.OpenMarked(ctx, f, account.IdentitiesOf(ctx, f)...)
 	}}
 }
 

@@ -183,6 +183,8 @@ func (c *doctorRun) checkRunningNode(ctx context.Context) {
 		c.addFinding("node", outcomeFail, hint, "%s", s.Line)
 	case !s.Ready:
 		c.addFinding("node", outcomeWarn, hint, "%s", s.Line)
+	case s.Key.Warning != "":
+		c.addFinding("node", outcomeWarn, s.Key.Warning, "%s", s.Key.Line)
 	default:
 		c.addFinding("node", outcomeOK, "", "it runs: floe node status %s tells more", c.dir)
 	}

@@ -56,6 +56,7 @@ func (c *doctorRun) checkNetwork(ctx context.Context) {
 	}
 	c.checkClock(ctx, session)
 	c.checkCommittee(ctx, session)
+	c.checkPolicyKey(ctx, session)
 	c.checkAccount(ctx, session)
 }
 

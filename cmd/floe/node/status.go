@@ -116,6 +116,12 @@ func describeStatus(w io.Writer, s admin.Status) {
 	cli.WriteRow(w, "gossip", fmt.Sprintf("%d announcements made, %d heard, %d left out; something known of %d blobs; %d members hold others",
 		s.Gossip.Announced, s.Gossip.Heard, s.Gossip.LeftOut, s.Gossip.Believed, s.Gossip.Differing))
 	cli.WriteRow(w, "audits", describeAudits(&s.Audits))
+	if s.Key.Line != "" {
+		cli.WriteRow(w, "policies", fmt.Sprintf("%d shares are here; %s", s.Key.Held, s.Key.Line))
+	}
+	if s.Key.Warning != "" {
+		cli.WriteRow(w, "warning", s.Key.Warning)
+	}
 	cli.WriteRow(w, "scrub", fmt.Sprintf("%.0f%% of a pass; the last ended %s; %d found bad", 100*s.Scrub.Done, formatAge(s.Scrub.Ended), s.Scrub.Bad))
 	cli.WriteRow(w, "peers", fmt.Sprintf("%d; %d of %d other members, %d of them through relays; blocks with %d",
 		s.Network.Peers, s.Network.Connected, s.Network.Members, s.Network.Relayed, s.Network.Consensus))

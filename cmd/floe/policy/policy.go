@@ -24,7 +24,8 @@ readers whom the rule allows can open, wherever it is stored. The nodes hold the
 key together, and ask the ledger each time. So you can change who reads a file
 after you have stored it. What somebody has opened before stays open to them.`,
 		newCreateCommand(a), newListCommand(a), newShowCommand(a), newEvalCommand(a), newEncryptCommand(a), newDecryptCommand(a),
-		newHoldersCommand(a), newGrantCommand(a), newRevokeCommand(a), newSellCommand(a), newIncomeCommand(a), newReceiptsCommand(a), newLogCommand(a),
+		newHoldersCommand(a), newReplaceKeyCommand(a), newRekeyCommand(a),
+		newGrantCommand(a), newRevokeCommand(a), newSellCommand(a), newIncomeCommand(a), newReceiptsCommand(a), newLogCommand(a),
 		newEditCommand(a), newTransferCommand(a), newFreezeCommand(a), newDeleteCommand(a)), newBuyCommand(a)}
 }
 

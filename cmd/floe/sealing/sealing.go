@@ -104,7 +104,7 @@ func (t *Account) Identities(ctx context.Context) []age.Identity {
 func ExplainRefusal(err error) error {
 	mismatch, ok := errors.AsType[*age.NoIdentityMatchError](err)
 	if !ok {
-		return err
+		return explainLoss(err)
 	}
 	for _, reason := range mismatch.Errors {
 		if errors.Is(reason, keyclient.ErrDenied) {

@@ -24,6 +24,21 @@ tests:
       - {eval_time: 80m, alertname: FloeNetworkFull}
       - {eval_time: 80m, alertname: FloeDiskLimitNear}
 
+  - name: the key for policies has few shares left
+    interval: 1m
+    input_series:
+      - {series: 'floe_key_warning{instance="a"}', values: '0 1x60'}
+      - {series: 'floe_key_warning{instance="b"}', values: '1x5 0x55'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: FloePolicyKeyAtRisk}
+      - eval_time: 40m
+        alertname: FloePolicyKeyAtRisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations:
+              summary: "a warns of the key for policies"
+              action: "floe node status says why, and floe policy holders names the nodes without shares."
+
   - name: no block comes
     interval: 1m
     input_series:
