@@ -69,6 +69,12 @@ import (
 //	24 0a generation(4)                 NetworkKey: with the holders of a past generation
 //	24 0b                               KeyRules; if missing, the default ones
 //	24 0c node(32)                      epoch(4): when it was last punished for a wrong part of a key
+//	24 0d                               one byte: the deals of the Ceremony have proofs
+//	24 0e generation(4)                 one byte: the deals to a generation have proofs
+//	24 0f                               KeyHistory; if missing, of the first key
+//	24 10                               rollCall: which holders have shown their shares
+//	24 11 node(32)                      epoch(4): when it last voted for the next key
+//	24 12 key(4) node(32)               epoch(4) count(4): how often it has lost its shares
 //	25 00 policy(32) list(2)            Offer: what it costs to come into a list of a policy
 //	25 01 policy(32) list(2) address(32) until(8)  Access: when an account is in a list, if not for ever
 //	25 02 address(32) policy(32) list(2)  Purchase: what an account has paid
@@ -86,6 +92,8 @@ import (
 //	30 pool(32)                         PoolHistory
 //	31 pool(32) 00 height(8) object(32) LoggedBlob: the certified blobs of a pool, by height
 //	31 pool(32) 01 object(32)           PinnedBlob
+//	33 00000000 key ID(32)              key(4): the number of a retired key
+//	33 key(4) …                         what was under 24 … for a retired key, except 0b, 0c and 12
 //	35 00 node(32)                      used(8): how much of its allowance for duties a node has used in the running epoch
 //	35 01 node(32)                      time(8): when a member complained about shards in the running epoch
 //	35 02 node(32)                      time(8): when its report of audits was drawn in the running epoch

@@ -55,6 +55,7 @@ func TestNothingIsMissed(t *testing.T) {
 	for _, m := range messages {
 		r := reachFrom(m.apply, traces)
 		silent := slices.Contains([]string{"FulfillOrder", "GuardPool", "LabelPool", "RequireRule"}, m.name) // they only check or name things
+		silent = silent || m.name == "ForKey"                                                                // the message in it has the events
 		if len(r.codes) == 0 || len(r.events) == 0 && !silent {
 			t.Errorf("%s: got codes %v and events %v, want some", m.name, r.codes, r.events)
 		}

@@ -87,6 +87,7 @@ var rooms = map[string][]string{
 		"audit", "buffers", "durable", "shard", "shard/merkle", "shard/store", "committee", "committee/bls", "committee/keyfile", "committee/ledger", "committee/comet",
 		"committee/ledgerrpc", "committee/light", "p2p", "p2p/exchange", "repair",
 		"node/admin", "node/auditor", "node/custody", "node/gossip", "node/keyholder", "node/orders", "node/releaselog", "node/serving", "node/upkeep", "node/verdict",
+		"internal/keystate",
 	},
 	"node/auditor": {"audit", "shard", "shard/bcs", "shard/merkle", "shard/store", "committee", "p2p", "p2p/wire"},
 	"node/socket":  {},
@@ -160,9 +161,10 @@ var rooms = map[string][]string{
 	"node/s3/sigv4":       {"node/s3/s3error"},
 	"node/describe":       {"committee", "committee/ledger", "node/client"},
 	"internal/bucketlife": {"committee", "committee/ledger", "node/bucket", "node/client", "node/describe"},
+	"internal/keystate":   {"committee/ledger"},
 	"node/console": {
 		"access/policy", "shard", "committee", "committee/ledger", "committee/ledgerrpc", "node/admin", "node/bucket", "node/bucket/tree", "node/client", "node/client/plain",
-		"node/describe", "node/devnet/controls", "node/devnet/load", "node/httpapi", "internal/bucketlife",
+		"node/describe", "node/devnet/controls", "node/devnet/load", "node/httpapi", "internal/bucketlife", "internal/keystate",
 	},
 	"node/devnet": {
 		"durable", "shard", "committee", "committee/bls", "committee/comet", "committee/ledger", "committee/ledgerrpc", "committee/light", "committee/proof",
