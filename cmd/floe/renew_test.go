@@ -53,7 +53,7 @@ func TestRenewalAndEnd(t *testing.T) {
 	expect("", "bucket create wrong --monthly 0WAL", cli.ExitUsage, `more than 0`)
 	expect("", "bucket renew flagged --monthly 1FROST", cli.ExitOK, `fails: a month costs more`)
 	expect("", "ls flagged:", cli.ExitOK, `floe bucket renew flagged --monthly AMOUNT`)
-	expect("", "bucket renew flagged --off", cli.ExitOK, `flagged .* off\n`)
+	expect("", "bucket renew flagged --off", cli.ExitOK, `\nflagged .* off\s`)
 	expect("y\n", "site publish SITE --name blog", cli.ExitOK, `\[y/N\] the network renews bucket blog`)
 	expect("", "site publish SITE --name shop --epochs 1", cli.ExitOK, `end on .*\(epoch 2\)`)
 	expect("", "site publish SITE --name shop --renew --json", cli.ExitOK, `"endEpoch":54`)
