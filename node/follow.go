@@ -67,7 +67,8 @@ func (n *Node) followFrom(ctx context.Context, from uint64) error {
 		if err != nil {
 			return fmt.Errorf("follow the ledger: %w", err)
 		}
-		if block.Height > n.first && !n.comet.Behind() {
+		isCatchingUp := n.comet != nil && n.comet.Behind() // then the age of a block says nothing about the clock
+		if block.Height > n.first && !isCatchingUp {
 			n.lag.Came(time.UnixMilli(int64(block.Time)), time.Now()) //nolint:gosec // of a valid block: below 2^63
 		}
 		n.auditor.SawBlock(block.Height)
