@@ -65,8 +65,9 @@ func followed(t *testing.T, root *cobra.Command, words []string) int {
 	if err != nil || !cmd.HasParent() {
 		return 0 // the text is about floe itself
 	}
-	if cmd.HasSubCommands() && cmd.Name() != "devnet" && len(rest) > 0 && rest[0][0] != '-' && strings.Trim(rest[0], "abcdefghijklmnopqrstuvwxyz-") == "" {
-		t.Errorf("floe %s: there is no such command", strings.Join(words, " ")) // in prose, words follow "floe devnet"
+	takesWords := cmd.Name() == "devnet" || cmd.Name() == "simulate" // in prose, or as the name of a scenario
+	if cmd.HasSubCommands() && !takesWords && len(rest) > 0 && rest[0][0] != '-' && strings.Trim(rest[0], "abcdefghijklmnopqrstuvwxyz-") == "" {
+		t.Errorf("floe %s: there is no such command", strings.Join(words, " "))
 	}
 	cmd.InitDefaultHelpFlag()
 	for _, word := range rest {

@@ -34,6 +34,7 @@
 //	floe events [--follow]                    show the events of the ledger
 //	floe tx HASH                              show the result of a transaction
 //	floe simulate SCENARIO|NAME               break a network in virtual time and audit it
+//	floe simulate buckets                     compare a bucket with a plain model
 //	floe proof export|verify                  prove without a network that a blob is available
 //	floe help TOPIC                           print a page of the manual
 //	floe completion, floe version             for shells and bug reports

@@ -4,6 +4,7 @@
 //
 //	go run ./scripts/soak [-for 1h] [-seed N]        random scenarios, one after the other
 //	go run ./scripts/soak -shipped [-seeds 20]       each scenario that comes with floe, with many seeds
+//	go run ./scripts/soak -buckets [-seeds 20]       buckets against their model, 1,000 operations for each seed
 //	go run ./scripts/soak -bugs [-seeds 20] [-only]  plants bugs, one at a time, and expects to find each
 //
 // Each run is a separate process, floe simulate. When a run fails, soak prints its output and the command that
@@ -46,11 +47,12 @@ func main() {
 	log.SetPrefix("soak: ")
 	var s soak
 	duration := flag.Duration("for", time.Hour, "how long random scenarios are run")
-	seed := flag.Uint64("seed", 0, "of the first random scenario; the others follow (default: any)")
+	seed := flag.Uint64("seed", 0, "of the first random scenario or bucket; the others follow (default: any)")
 	shipped := flag.Bool("shipped", false, "run the scenarios that come with floe")
+	buckets := flag.Bool("buckets", false, "compare buckets with their model")
 	bugs := flag.Bool("bugs", false, "plant bugs and see that they are found")
 	only := flag.String("only", "", "with -bugs or -shipped: run only what has this name")
-	seeds := flag.Int("seeds", 20, "with -bugs and -shipped: how many seeds to try")
+	seeds := flag.Int("seeds", 20, "with -bugs, -buckets and -shipped: how many seeds to try")
 	flag.StringVar(&s.binary, "floe", "", "the command to try; default: it is built")
 	flag.StringVar(&s.keep, "keep", ".", "where to leave the scenario of a run that failed")
 	flag.Parse()
@@ -64,6 +66,8 @@ func main() {
 		switch {
 		case *bugs:
 			err = s.findBugs(ctx, *only, *seeds)
+		case *buckets:
+			err = s.runBuckets(ctx, *seed, *seeds)
 		case *shipped:
 			err = s.runShipped(ctx, *only, *seeds)
 		default:
@@ -95,6 +99,14 @@ func (s *soak) build(ctx context.Context, name, overlay string) (string, error) 
 	return binary, cmd.Run()
 }
 
+// requireBinary builds floe, unless the user has named a binary.
+func (s *soak) requireBinary(ctx context.Context) (err error) {
+	if s.binary == "" {
+		s.binary, err = s.build(ctx, "floe", "")
+	}
+	return err
+}
+
 // runResult is the result of a run.
 type runResult struct {
 	passed, broken bool   // neither: the run did not start
@@ -106,7 +118,11 @@ type runResult struct {
 func (s *soak) simulate(ctx context.Context, binary, scenario string, seed uint64) (runResult, error) {
 	limited, cancel := context.WithTimeout(ctx, runLimit)
 	defer cancel()
-	cmd := exec.CommandContext(limited, binary, "simulate", scenario, "--seed", strconv.FormatUint(seed, 10), "--report", "")
+	args := []string{"simulate", scenario, "--seed", strconv.FormatUint(seed, 10)}
+	if scenario != bucketScenario {
+		args = append(args, "--report", "")
+	}
+	cmd := exec.CommandContext(limited, binary, args...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = stopLimit
 	var out bytes.Buffer
@@ -167,11 +183,8 @@ func (s *soak) reportFailure(r runResult, scenario string, seed uint64) error {
 // runRandom runs random scenarios until the time is over.
 func (s *soak) runRandom(ctx context.Context, seed uint64, duration time.Duration) error {
 	end := time.Now().Add(duration)
-	if s.binary == "" {
-		var err error
-		if s.binary, err = s.build(ctx, "floe", ""); err != nil {
-			return err
-		}
+	if err := s.requireBinary(ctx); err != nil {
+		return err
 	}
 	for n := 0; n == 0 || time.Now().Before(end); n, seed = n+1, seed+1 {
 		scenario := randomScenario(seed)
@@ -196,11 +209,8 @@ func (s *soak) runRandom(ctx context.Context, seed uint64, duration time.Duratio
 
 // runShipped runs the scenarios that come with floe.
 func (s *soak) runShipped(ctx context.Context, only string, seeds int) error {
-	if s.binary == "" {
-		var err error
-		if s.binary, err = s.build(ctx, "floe", ""); err != nil {
-			return err
-		}
+	if err := s.requireBinary(ctx); err != nil {
+		return err
 	}
 	files, err := filepath.Glob("cmd/floe/simulate/scenarios/*.yaml")
 	if err != nil || len(files) == 0 {

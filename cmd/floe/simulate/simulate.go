@@ -129,6 +129,7 @@ Ctrl-C ends the run early; the report then says what was seen until then.` + cli
 	flags.StringVar(&f.http, "http", devnet.DefaultHTTP, "with --realtime: where the HTTP API listens; port 0 takes any")
 	flags.BoolVar(&burying, simBury, false, "remove a directory when standard input ends")
 	_ = flags.MarkHidden(simBury) // floe simulate uses this flag when it starts itself
+	cmd.AddCommand(newBucketsCommand(a))
 	return cmd
 }
 
