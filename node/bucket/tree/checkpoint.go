@@ -14,6 +14,7 @@ import (
 type Checkpoint struct {
 	Height   uint64
 	Sequence uint64 // the highest so far
+	Cleaned  uint64 // see [Tree.Cleaned]
 	// Spare are blobs that the bucket has needed, and needs no longer. So none of them waits for its description.
 	Spare []shard.BlobID
 	// Records have the versions that are kept, the latest last. Each has only Height and Changes, and its locations have
@@ -25,6 +26,7 @@ type Checkpoint struct {
 // a time, removals before that time that hide nothing, and earlier versions in blobs for which isKept returns false.
 func (t *Tree) Checkpoint(before time.Time, isKept func(shard.BlobID) bool) *Checkpoint {
 	kept := map[*Record][]Entry{}
+	cleaned := t.Cleaned()
 	var versions []*history
 	for latest := range t.histories() {
 		versions = append(versions[:0], latest)
@@ -32,6 +34,8 @@ func (t *Tree) Checkpoint(before time.Time, isKept func(shard.BlobID) bool) *Che
 			isLost := h.earlier.entry.Kind == File && !isKept(h.earlier.location().Blob)
 			if !h.record.Changes.Time.Before(before) && !isLost {
 				versions = append(versions, h.earlier)
+			} else {
+				cleaned = max(cleaned, h.record.Height)
 			}
 		}
 		if len(versions) == 1 && latest.entry.Kind == Removed && latest.record.Changes.Time.Before(before) {
@@ -41,7 +45,7 @@ func (t *Tree) Checkpoint(before time.Time, isKept func(shard.BlobID) bool) *Che
 			kept[h.record] = append(kept[h.record], h.version().Entry)
 		}
 	}
-	c := &Checkpoint{Sequence: t.sequence}
+	c := &Checkpoint{Sequence: t.sequence, Cleaned: cleaned}
 	for _, r := range t.sortedRecords() {
 		if entries := kept[r]; entries != nil {
 			changes := r.Changes
@@ -82,7 +86,7 @@ func (t *Tree) Contents() iter.Seq2[shard.BlobID, [32]byte] {
 // Tree returns the tree at the checkpoint. The checkpoint must not change afterwards.
 func (c *Checkpoint) Tree() *Tree {
 	t := emptyTree(true)
-	t.sequence = c.Sequence
+	t.sequence, t.cleaned = c.Sequence, c.Cleaned
 	records := make([]*Record, len(c.Records))
 	for i := range c.Records {
 		records[i] = &c.Records[i]
@@ -96,6 +100,7 @@ func (c *Checkpoint) AppendBinary(b []byte) ([]byte, error) {
 	e.U8(signedFormat)
 	e.U64(c.Height)
 	e.U64(c.Sequence)
+	e.U64(c.Cleaned)
 	e.Count(len(c.Spare))
 	for _, id := range c.Spare {
 		e.Fixed(id[:])
@@ -123,7 +128,7 @@ func ParseCheckpoint(b []byte) (*Checkpoint, error) {
 	if format != signedFormat {
 		d.Fail("no such format")
 	}
-	c := &Checkpoint{Height: d.U64(), Sequence: d.U64()}
+	c := &Checkpoint{Height: d.U64(), Sequence: d.U64(), Cleaned: d.U64()}
 	c.Spare = make([]shard.BlobID, d.Count(math.MaxInt32, shard.BlobIDSize))
 	for i := range c.Spare {
 		d.Fixed(c.Spare[i][:])

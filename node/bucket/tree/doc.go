@@ -29,7 +29,8 @@
 //	removed     nothing
 //	modified    i64 seconds since 1970 ‖ u32 nanoseconds
 //	location    32 bytes blob ID, zero for the blob that carries the changes ‖ text patch, empty for the whole blob
-//	checkpoint  02 ‖ u64 height ‖ u64 sequence ‖ ULEB count ‖ 32 bytes spare blob ID… ‖ ULEB count ‖ (u64 height ‖ bytes changes)…
+//	checkpoint  02 ‖ u64 height ‖ u64 sequence ‖ u64 cleaned height ‖ ULEB count ‖ 32 bytes spare blob ID…
+//	            ‖ ULEB count ‖ (u64 height ‖ bytes changes)…
 //
 // The time of changes is in nanoseconds since 1970, as a signed number.
 //

@@ -3,6 +3,7 @@ package tree
 import (
 	"cmp"
 	"io/fs"
+	"iter"
 	"path"
 	"slices"
 	"time"
@@ -12,6 +13,36 @@ import (
 func (t *Tree) At(height uint64) *Tree {
 	records := slices.DeleteFunc(t.sortedRecords(), func(r *Record) bool { return r.Height > height })
 	return emptyTree(t.fromCheckpoint).apply(records)
+}
+
+// Cleaned returns the height from which on [Tree.At] lacks nothing. Versions that were replaced up to it may have been dropped.
+func (t *Tree) Cleaned() uint64 {
+	if t.fromCheckpoint || t.records == nil {
+		return t.cleaned
+	}
+	sequences := map[uint64]bool{}
+	for l := t.records; l != nil; l = l.earlier {
+		if sequence := l.record.Changes.Sequence; sequence > 0 {
+			sequences[sequence] = true
+		}
+	}
+	if uint64(len(sequences)) < t.sequence { // a blob was deleted, and nothing says which changes have replaced it
+		return t.records.record.Height
+	}
+	return 0
+}
+
+// AllVersions yields the versions that can still be read, in the order of their paths, the latest of each path first.
+func (t *Tree) AllVersions() iter.Seq[Version] {
+	return func(yield func(Version) bool) {
+		for latest := range t.histories() {
+			for h := latest; h != nil; h = h.earlier {
+				if t.hasContent(h) && !yield(h.version()) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // Change is what one block of the ledger has changed.

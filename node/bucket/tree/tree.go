@@ -105,6 +105,7 @@ type Tree struct {
 	blobs    *btree.BTreeG[shard.BlobID] // of the records
 	records  *recordList
 	sequence uint64 // the highest so far
+	cleaned  uint64 // as the checkpoint says
 	usage    Usage
 
 	fromCheckpoint bool
@@ -134,7 +135,7 @@ func (t *Tree) With(records []Record) *Tree {
 	t.cloning.Lock()
 	next := &Tree{
 		all: t.all.Clone(), present: t.present.Clone(), folders: t.folders.Clone(), contents: t.contents.Clone(), blobs: t.blobs.Clone(),
-		records: t.records, sequence: t.sequence, usage: t.usage, fromCheckpoint: t.fromCheckpoint,
+		records: t.records, sequence: t.sequence, cleaned: t.cleaned, usage: t.usage, fromCheckpoint: t.fromCheckpoint,
 	}
 	t.cloning.Unlock()
 	return next.apply(sortRecords(records))
