@@ -8,6 +8,7 @@ import (
 
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/committee/ledger"
+	"github.com/floe-storage/floe/internal/heartbeat"
 )
 
 // ErrLost says that a transaction is in no block and can never enter one: another transaction used its nonce,
@@ -83,6 +84,7 @@ func (p *Pending) Wait(ctx context.Context) (Sent, error) {
 	if err := receipt.Err(); err != nil {
 		return Sent{Receipt: receipt}, err
 	}
+	heartbeat.Beat()
 	objects, err := ledger.ParseResults(receipt.Data)
 	if err == nil && len(objects) != p.messages {
 		err = fmt.Errorf("%w: %d results of %d messages", ledger.ErrTx, len(objects), p.messages)

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/floe-storage/floe/internal/heartbeat"
 	"github.com/floe-storage/floe/node/bucket/tree"
 	"github.com/floe-storage/floe/node/client"
 )
@@ -286,10 +287,11 @@ func hashUploads(ctx context.Context, uploads []Upload) error {
 			}
 			defer in.Close() //nolint:errcheck // read only
 			sum, pieces := sha256.New(), &pieceSums{}
-			if u.Size, err = io.Copy(io.MultiWriter(sum, pieces), in); err != nil {
+			if u.Size, err = io.Copy(io.MultiWriter(sum, pieces, heartbeat.Writer{}), in); err != nil {
 				return fmt.Errorf("read %s: %w", u.Path, err)
 			}
 			u.Hash, u.pieces = [32]byte(sum.Sum(nil)), pieces.all()
+			heartbeat.Beat()
 			return nil
 		})
 	}

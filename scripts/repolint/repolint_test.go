@@ -56,7 +56,7 @@ var rooms = map[string][]string{
 	"committee/light":             {"shard", "shard/bcs", "committee", "committee/bls", "committee/ledger"},
 	"committee/light/lighttest":   {"committee/ledger", "committee/light"},
 	"committee/proof":             {"shard", "shard/bcs", "committee", "committee/ledger", "committee/light"},
-	"committee/ledgerrpc":         {"shard", "shard/bcs", "committee", "committee/bls", "committee/ledger", "committee/light", "p2p", "p2p/wire"},
+	"committee/ledgerrpc":         {"shard", "shard/bcs", "committee", "committee/bls", "committee/ledger", "committee/light", "internal/heartbeat", "p2p", "p2p/wire"},
 	"committee/ledgerrpc/rpctest": {"committee", "committee/bls", "committee/ledger", "committee/light", "committee/light/lighttest"},
 
 	"audit":          {"shard", "shard/bcs", "shard/merkle", "committee"},
@@ -130,7 +130,7 @@ var rooms = map[string][]string{
 	"node/client/plain": {},
 	"node/bucket": {
 		"shard", "shard/bcs", "shard/manifest", "shard/quilt", "committee", "committee/ledger", "committee/ledgerrpc",
-		"access/envelope", "access/policy", "access/request", "durable", "internal/signedtext", "node/bucket/tree", "node/client", "node/describe", "node/keyclient",
+		"access/envelope", "access/policy", "access/request", "durable", "internal/heartbeat", "internal/signedtext", "node/bucket/tree", "node/client", "node/describe", "node/keyclient",
 	},
 	"node/bucket/tree":       {"shard", "shard/bcs", "committee", "internal/signedtext"},
 	"internal/signedtext":    {},
@@ -160,6 +160,7 @@ var rooms = map[string][]string{
 	"node/s3/s3error":     {},
 	"node/s3/sigv4":       {"node/s3/s3error"},
 	"node/describe":       {"committee", "committee/ledger", "node/client"},
+	"internal/heartbeat":  {},
 	"internal/bucketlife": {"committee", "committee/ledger", "node/bucket", "node/client", "node/describe"},
 	"internal/keystate":   {"committee/ledger"},
 	"node/console": {

@@ -13,6 +13,7 @@ import (
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 
+	"github.com/floe-storage/floe/internal/heartbeat"
 	"github.com/floe-storage/floe/node/client"
 )
 
@@ -33,6 +34,7 @@ type Progress struct {
 	name string        // what the steps are about; "": there is only one subject
 	what string        // the step that the bar shows
 	bar  *mpb.Bar
+	last shownStep
 	said time.Time // when the last line was printed, or the first step began
 
 	// For files in parts: the size of a part and of the last part, as far as known; how many parts are certainly
@@ -40,6 +42,12 @@ type Progress struct {
 	partSize, lastSize int64
 	settled            int
 	share              map[int]float64
+}
+
+// shownStep is the arguments of ShowStep.
+type shownStep struct {
+	what      string
+	done, all int64
 }
 
 // NewProgress starts to show the progress of a command. The caller must call end.
@@ -115,12 +123,17 @@ func (p *Progress) partsDone(s client.Progress) (done, all int64) {
 	return min(int64(sum*float64(p.partSize)), all), all
 }
 
-// ShowStep shows how many bytes of a step are done. Both numbers are 0 for a step without bytes.
+// ShowStep shows how many bytes of a step are done. Both numbers are 0 for a step without bytes. Anything new
+// keeps the command from giving up.
 func (p *Progress) ShowStep(what string, done, all int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.name != "" {
 		what = p.name + ": " + what
+	}
+	if step := (shownStep{what, done, all}); step != p.last {
+		p.last = step
+		heartbeat.Beat()
 	}
 	if p.bars == nil {
 		p.lineLocked(what, done, all)

@@ -36,27 +36,37 @@ type Flags struct {
 	Root      light.Root // the trust root, once the network is joined; zero: trust the peers
 	Account   string
 	Accounts  config.Accounts // resolves names in --account
-	Timeout   time.Duration
-	Endless   bool          // without --timeout, the command has no time limit
-	Quiet     bool          // print no reminders about files that end soon
-	Client    client.Config // for the session's client
+	Timeout   time.Duration   // 0: the command gives up only if it makes no progress
+	Endless   bool            // without --timeout, the command does not even do that
+	Quiet     bool            // print no reminders about files that end soon
+	Client    client.Config   // for the session's client
+
+	cmd     *cobra.Command  // that has the flags; nil: none
+	silence *silenceContext // nil: the command does not give up that way
 }
 
 // AddFlags adds the flags to a command. pays says that the command needs an account.
 func (n *Flags) AddFlags(cmd *cobra.Command, pays bool) {
+	n.cmd = cmd
 	f := cmd.Flags()
 	f.StringSliceVar(&n.Bootstrap, "bootstrap", nil, "multiaddr of a peer to join the network by (default $FLOE_BOOTSTRAP, then the network's peers)")
 	f.StringVar(&n.Name, "network", "", "card of the network, a file that it is in, or its chain ID if you have joined it (default $FLOE_NETWORK, then your last devnet, then the network that you joined last)")
 	f.StringVar(&n.trust, "trust", "", "trust root to check the ledger against, \"strict\" to refuse to go on after two weeks without use, or \"peers\" to believe the peers (default $FLOE_TRUST, then the network's)")
-	f.DurationVar(&n.Timeout, "timeout", cmp.Or(n.Timeout, 10*time.Minute), "give up after this long")
+	usage := "give up after this long"
+	if n.Timeout == 0 {
+		usage += fmt.Sprintf(" in all (default: only after %.0f minutes without progress)", silenceLimit.Minutes())
+	}
+	f.DurationVar(&n.Timeout, "timeout", n.Timeout, usage)
 	if pays {
-		f.StringVar(&n.Account, "account", "", "name of the account that pays, or file with its key (default $FLOE_ACCOUNT, then your last devnet's)")
+		f.StringVar(&n.Account, "account", "", "name of the account that pays, or file with its key (default $FLOE_ACCOUNT, then your last devnet's, then your only one)")
 	}
 }
 
-// PrepareContext checks the flags and returns a context that ends after --timeout.
+// PrepareContext checks the flags and returns a context that ends after --timeout, or else after a long time without
+// progress.
 func (n *Flags) PrepareContext(ctx context.Context, a *cli.App) (context.Context, context.CancelFunc, error) {
-	if n.Timeout <= 0 && !n.Endless {
+	isGiven := n.cmd != nil && n.cmd.Flags().Changed("timeout")
+	if isGiven && n.Timeout <= 0 && !n.Endless {
 		return nil, nil, cli.WrongUsage(fmt.Errorf("--timeout %v leaves no time", n.Timeout), "write one that is longer than nothing, such as 30s or 10m")
 	}
 	if addr := a.Getenv(config.EnvBootstrap); len(n.Bootstrap) == 0 && addr != "" {
@@ -70,11 +80,7 @@ func (n *Flags) PrepareContext(ctx context.Context, a *cli.App) (context.Context
 			)
 		}
 	}
-	if n.Timeout <= 0 {
-		ctx, cancel := context.WithCancel(ctx)
-		return ctx, cancel, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, n.Timeout)
+	ctx, cancel := n.limitTime(ctx)
 	return ctx, cancel, nil
 }
 
@@ -122,6 +128,9 @@ func (n *Flags) dialAt(ctx context.Context, a *cli.App, where Location, pays boo
 	if err != nil && ctx.Err() == nil {
 		err = n.ofStoppedDevnet(a, where, err)
 	}
+	if err == nil && n.silence != nil {
+		n.silence.countTrafficOf(session.Host)
+	}
 	if err == nil && pays && !a.JSON && !n.Quiet {
 		remindOfEnds(ctx, a, session)
 	}
@@ -157,15 +166,26 @@ func (n *Flags) WithSession(ctx context.Context, a *cli.App, pays bool, do func(
 	return do(ctx, session)
 }
 
+// ChooseAccount returns the name or the key file of the account that pays, or "" if there is none. dir is as in LoadAccount.
+func (n *Flags) ChooseAccount(a *cli.App, dir string) string {
+	if named := cmp.Or(n.Account, a.Getenv(config.EnvAccount)); named != "" {
+		return named
+	}
+	if dir != "" {
+		return devnet.AccountFile(dir)
+	}
+	if n.Accounts.SetDefaultDir(a) != nil {
+		return ""
+	}
+	if names, err := n.Accounts.ListNames(); err == nil && len(names) == 1 {
+		return names[0]
+	}
+	return ""
+}
+
 // LoadAccount returns the key of the account that pays. dir is a devnet, whose account pays by default; "": none.
 func (n *Flags) LoadAccount(a *cli.App, dir string) (ed25519.PrivateKey, error) {
-	path := n.Account
-	if path == "" {
-		path = a.Getenv(config.EnvAccount)
-	}
-	if path == "" && dir != "" {
-		path = devnet.AccountFile(dir)
-	}
+	path := n.ChooseAccount(a, dir)
 	if path == "" {
 		return nil, cli.WrongUsage(errors.New("no account to pay with"), "name it with --account: floe account list shows yours, floe account create NAME makes one")
 	}

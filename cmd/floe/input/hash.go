@@ -3,6 +3,8 @@ package input
 import (
 	"crypto/sha256"
 	"io"
+
+	"github.com/floe-storage/floe/internal/heartbeat"
 )
 
 const hashedBlock = 1 << 20 // bytes
@@ -19,6 +21,7 @@ func (in *File) HashContent() (sum [sha256.Size]byte, err error) {
 		}
 		r.sums = append(r.sums, [sha256.Size]byte(block.Sum(nil)))
 		all.Write(block.Sum(nil))
+		heartbeat.Beat()
 	}
 	all.Sum(sum[:0])
 	in.Reader = r

@@ -11,6 +11,7 @@ import (
 	"os"
 
 	"github.com/floe-storage/floe/cmd/floe/cli"
+	"github.com/floe-storage/floe/internal/heartbeat"
 	"github.com/floe-storage/floe/shard"
 )
 
@@ -180,6 +181,7 @@ func (r *interruptibleReader) Read(b []byte) (int, error) {
 			return 0, err
 		}
 		r.left = piece
+		heartbeat.Beat()
 	}
 	n := copy(b, r.left)
 	r.left = r.left[n:]

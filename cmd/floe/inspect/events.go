@@ -15,6 +15,7 @@ import (
 	"github.com/floe-storage/floe/committee"
 	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/committee/ledgerrpc"
+	"github.com/floe-storage/floe/internal/heartbeat"
 	"github.com/floe-storage/floe/node/client"
 )
 
@@ -53,9 +54,6 @@ epochs in the same way.` + cli.ExitHelp(cli.ExitUnavailable, cli.ExitWrongNetwor
 				return err
 			}
 			e.net.Endless = e.follow
-			if e.follow && !cmd.Flags().Changed("timeout") {
-				e.net.Timeout = 0
-			}
 			ctx, cancel, err := e.net.PrepareContext(cmd.Context(), a)
 			if err != nil {
 				return err
@@ -104,6 +102,7 @@ func printEvents(ctx context.Context, a *cli.App, e *eventFlags, filter ledgerrp
 			return err
 		}
 		first = false
+		heartbeat.Beat()
 		for _, ev := range b.Events {
 			if err := printEvent(a, b, ev); err != nil {
 				return err
