@@ -8,7 +8,7 @@
 //	                                          break it and mend it while it runs
 //	floe store FILE|DIR|-…                    store files and print their blob IDs
 //	floe read ID [-o FILE]                    read a file or a blob
-//	floe bucket create|list|extend|share|unshare|key|clean
+//	floe bucket create|list|extend|share|unshare|key|clean|log|rollback
 //	                                          make buckets, which keep files with names
 //	floe ls|cp|cat|mv|rm|versions BUCKET:PATH use them
 //	floe sync DIR BUCKET:                     copy the changes in a folder to a bucket, or back
@@ -63,8 +63,9 @@
 //
 // Commands that pay use the account in --account, or else in FLOE_ACCOUNT: its name, or the file with its key.
 // Without either they use the account in the directory of FLOE_DEVNET_DIR, or else of the devnet that was started
-// last. The keys of accounts with names are in floe/accounts in the user's configuration, and nobody else can read
-// them. The name of an account also works as an address. An amount has a unit: 1.5WAL, 100FROST.
+// last, or else the only account that there is. The keys of accounts with names are in floe/accounts in the user's
+// configuration, and nobody else can read them. The name of an account also works as an address.
+// An amount has a unit: 1.5WAL, 100FROST.
 //
 // Before a command sends a transaction, it tries it on the present state to find the cost. --dry-run prints the cost
 // and sends nothing. On a terminal, the command asks before it pays, unless --yes is given.

@@ -122,11 +122,7 @@ func makeBucketCommand(a *cli.App, cmd *cobra.Command, args cobra.PositionalArgs
 	cmd.Args = args
 	cmd.Long += cli.ExitHelp(append(codes, cli.ExitNotFound, cli.ExitUnavailable, cli.ExitWrongNetwork)...)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		text := args[0]
-		if !strings.Contains(text, ":") {
-			text += ":"
-		}
-		return withOpenBucket(cmd.Context(), a, &net, text, func(ctx context.Context, b *bucket.Bucket, _ bucketPath) error {
+		return withOpenBucket(cmd.Context(), a, &net, withColon(args[0]), func(ctx context.Context, b *bucket.Bucket, _ bucketPath) error {
 			return do(ctx, &net, b, args[1:])
 		})
 	}
@@ -172,7 +168,8 @@ account's key, or its 24 words, every file is found again on any machine.
 A private bucket is encrypted on this machine. Only how many files it has, their
 sizes and when they were written is public.`,
 		newCreateCommand(a), newListCommand(a), newExtendCommand(a), newShareCommand(a), newUnshareCommand(a),
-		newKeyCommand(a), newCleanCommand(a), newKeepCommand(a), newAdoptCommand(a), newRenewCommand(a), newFundCommand(a), newLimitCommand(a), newDeleteCommand(a))
+		newKeyCommand(a), newCleanCommand(a), newKeepCommand(a), newLogCommand(a), newRollbackCommand(a),
+		newAdoptCommand(a), newRenewCommand(a), newFundCommand(a), newLimitCommand(a), newDeleteCommand(a))
 }
 
 func newCreateCommand(a *cli.App) *cobra.Command {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -155,18 +156,26 @@ func toListed(v tree.Version) listedFile {
 
 func newLsCommand(a *cli.App) *cobra.Command {
 	var net connect.Flags
-	var long, deep bool
+	var long, deep, deleted bool
+	var at atFlag
 	cmd := &cobra.Command{
 		Use:   "ls [BUCKET:[PATH]]",
 		Short: "list buckets, or the files in one",
 		Long: `ls prints the names of your buckets, or of the files and folders in a bucket.
+-R prints all files below, and the empty folders. --deleted prints instead what was
+removed or moved away and can still be brought back: see floe bucket rollback.
 
 Examples:
   floe ls
   floe ls -l photos:2026
+  floe ls -R --deleted photos:
+  floe ls --at 2d photos:
   floe ls -R photos: --json` + cli.ExitHelp(cli.ExitNotFound, cli.ExitUnavailable, cli.ExitWrongNetwork),
 		Args: cli.MaxArgs(1, "a place in a bucket"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 && (deep || deleted || at.isSet()) {
+				return cli.WrongUsage(errors.New("-R, --deleted and --at are about the files of a bucket"), "name one, such as photos:")
+			}
 			if len(args) == 0 {
 				return net.WithSession(cmd.Context(), a, true, func(ctx context.Context, s *client.Session) error {
 					cfg, err := connect.BucketConfig(a, &net, "")
@@ -201,7 +210,15 @@ Examples:
 				if err != nil {
 					return err
 				}
-				found, err := filesAt(b.Tree(), p.findIn(b), deep)
+				files, err := at.treeOf(ctx, b)
+				if err != nil {
+					return err
+				}
+				list := filesAt
+				if deleted {
+					list = deletedAt
+				}
+				found, err := list(files, p.findIn(b), deep)
 				if err != nil {
 					return err
 				}
@@ -211,6 +228,8 @@ Examples:
 	}
 	cmd.Flags().BoolVarP(&long, "long", "l", false, "print sizes and times, too")
 	cmd.Flags().BoolVarP(&deep, "recursive", "R", false, "print the files in folders, too")
+	cmd.Flags().BoolVar(&deleted, "deleted", false, "print what was removed, as it was last")
+	at.addFlag(cmd)
 	net.AddFlags(cmd, true)
 	return cmd
 }
@@ -226,9 +245,15 @@ func filesAt(t *tree.Tree, p bucketPath, deep bool) ([]listedFile, error) {
 	}
 	found := []listedFile{}
 	if deep {
-		for v := range t.WithPrefix(strings.TrimPrefix(p.path+"/", "/")) {
+		for v := range t.WithPrefix(p.prefix()) {
 			found = append(found, toListed(v))
 		}
+		for v := range t.Folders(p.prefix()) {
+			if v.Path != p.prefix() && isEmptyFolder(t, v.Path) {
+				found = append(found, listedFile{Path: strings.TrimSuffix(v.Path, "/"), Kind: "folder"})
+			}
+		}
+		slices.SortStableFunc(found, func(x, y listedFile) int { return strings.Compare(x.Path, y.Path) })
 		return found, nil
 	}
 	for _, c := range children {
@@ -239,6 +264,28 @@ func filesAt(t *tree.Tree, p bucketPath, deep bool) ([]listedFile, error) {
 		}
 	}
 	return found, nil
+}
+
+// isEmptyFolder reports whether nothing is below a path, which ends with a slash.
+func isEmptyFolder(t *tree.Tree, path string) bool {
+	for range t.WithPrefix(path) {
+		return false
+	}
+	for v := range t.Folders(path) {
+		if v.Path != path {
+			return false
+		}
+	}
+	return true
+}
+
+// deletedAt is filesAt for what was removed.
+func deletedAt(t *tree.Tree, p bucketPath, deep bool) ([]listedFile, error) {
+	found, err := filesAt(deletedFrom(t), p, deep)
+	if err != nil && len(entriesAt(t, p)) > 0 {
+		return []listedFile{}, nil //nolint:nilerr // the place is there, and has lost nothing
+	}
+	return found, err
 }
 
 func printFiles(a *cli.App, found []listedFile, long bool) error {

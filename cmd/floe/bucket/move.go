@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/floe-storage/floe/cmd/floe/cli"
+	"github.com/floe-storage/floe/cmd/floe/connect"
 	"github.com/floe-storage/floe/node/bucket"
+	"github.com/floe-storage/floe/node/bucket/tree"
 )
 
 func newMvCommand(a *cli.App) *cobra.Command {
@@ -24,7 +27,14 @@ Examples:
   floe mv photos:a.jpg 2026/holiday.jpg
   floe mv photos:2026 archive/2026`,
 	}, 2, func(ctx context.Context, b *bucket.Bucket, p bucketPath, args []string) error {
-		to, err := parseBucketPath(p.bucket + ":" + strings.TrimPrefix(args[0], p.bucket+":"))
+		if err := refuseOtherBucket(ctx, a, b, args[0]); err != nil {
+			return err
+		}
+		target, isWhole := strings.CutPrefix(args[0], p.owner+"/"+p.bucket+":")
+		if !isWhole {
+			target = strings.TrimPrefix(target, p.bucket+":")
+		}
+		to, err := parseBucketPath(p.bucket + ":" + target)
 		if err != nil {
 			return err
 		}
@@ -38,18 +48,43 @@ Examples:
 		if to.folder || now.HasFolder(to.path) {
 			to.path = to.joinName(path.Base(p.path))
 		}
+		moved := entriesAt(now, p)
+		if len(moved) == 0 {
+			return fmt.Errorf("%v: %w", p, fs.ErrNotExist)
+		}
 		moves := map[string]string{}
-		if _, ok := now.Lookup(p.path); ok && !p.folder {
-			moves[p.path] = to.path
+		if v, ok := now.Lookup(p.path); ok && !p.folder {
+			moved, moves[p.path] = []tree.Version{v}, to.path
 		} else {
-			for v := range now.WithPrefix(p.path + "/") {
+			for _, v := range moved {
 				moves[v.Path] = to.path + strings.TrimPrefix(v.Path, p.path)
 			}
 		}
-		if len(moves) == 0 {
-			return fmt.Errorf("%v: %w", p, fs.ErrNotExist)
+		r, err := b.Move(ctx, moves)
+		if err != nil || !a.JSON {
+			return err
 		}
-		_, err = b.Move(ctx, moves)
-		return err
+		return a.PrintJSON(struct {
+			Moved int    `json:"moved"` // files and links
+			Cost  uint64 `json:"cost"`  // FROST
+		}{countNonFolders(moved), r.Cost})
 	})
+}
+
+// refuseOtherBucket returns an error if the target of mv begins with the name of another bucket. Otherwise a colon is a part
+// of a file's name.
+func refuseOtherBucket(ctx context.Context, a *cli.App, b *bucket.Bucket, target string) error {
+	name, _, hasColon := strings.Cut(target, ":")
+	if !hasColon || name == b.Name() || bucket.CheckName(name) != nil {
+		return nil
+	}
+	cfg, err := connect.BucketConfig(a, &connect.Flags{}, "")
+	if err != nil {
+		return err
+	}
+	all, err := bucket.List(ctx, b.Session(), cfg)
+	if slices.ContainsFunc(all, func(other *bucket.Bucket) bool { return other.Name() == name }) {
+		return cli.WrongUsage(fmt.Errorf("mv stays within a bucket, and %s is another one", name), "copy the files out and in with floe cp; for a name with a colon, write "+b.Name()+":"+target)
+	}
+	return err
 }
