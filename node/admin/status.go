@@ -78,7 +78,8 @@ type Stake struct {
 	Earned  []Earned `json:"earned,omitempty"`
 	// Risks say what the node may lose, and why; empty while all is well.
 	Risks []string `json:"risks,omitempty"`
-	// Unable says why the node cannot send its reports to the ledger, and what to do; "" if it can.
+	// Unable says why the node cannot send its reports to the ledger, and what to do; "" if it can. Such a node still
+	// serves readers and writers, so it counts as ready.
 	Unable string `json:"unable,omitempty"`
 }
 
@@ -212,7 +213,6 @@ func (s *Status) Judge(now time.Time) {
 	missing(!s.Network.Reach.Direct && len(s.Network.Reach.Relays) == 0,
 		"nobody can dial this node, and no relay has taken it yet: open its UDP port, or have the router forward it and announce the address")
 	missing(len(s.Network.Others) > 0, "%s: %s", otherVersions(len(s.Network.Others)), strings.Join(s.Network.Others, ", "))
-	missing(s.Stake.Unable != "", "%s", s.Stake.Unable)
 	missing(s.Shards.Moving > 0, "%s of %d to be taken over", formatCount(s.Shards.Moving, "shard"), len(s.Shards.Held))
 	missing(s.Repair.Lost > 0, "%s", s.Repair.describeRestoring(now))
 	missing(s.Store.Full, "disk full: writes are refused: make room, or take a larger disk; nothing that was acknowledged is lost")
@@ -225,6 +225,9 @@ func (s *Status) Judge(now time.Time) {
 	default:
 		s.Line = fmt.Sprintf("ready: epoch %d, height %d, %s, %s, nothing lost",
 			s.Chain.Epoch, s.Chain.Height, formatCount(len(s.Shards.Held), "shard"), formatCount(s.Store.Slivers, "sliver"))
+	}
+	if s.Stake.Unable != "" {
+		s.Line += "; warning: " + s.Stake.Unable
 	}
 }
 

@@ -119,3 +119,14 @@ func TestJudge(t *testing.T) {
 		}
 	}
 }
+
+// Operators wait for "ready" between two upgrades, and a node that cannot report still serves.
+func TestInabilityIsWarning(t *testing.T) {
+	t.Parallel()
+	s := admin.Status{Chain: admin.Chain{Height: 1, BlockTime: time.Now()}, Shards: admin.Shards{Held: []shard.Index{0}}, Stake: admin.Stake{Unable: "it cannot report"}}
+	s.Network.Reach.Direct = true
+	s.Judge(time.Now())
+	if !s.Ready || !strings.HasSuffix(s.Line, "; warning: it cannot report") {
+		t.Errorf("got %v, %q", s.Ready, s.Line)
+	}
+}

@@ -342,7 +342,7 @@ func (w *nodeWatcher) describeState(ctx context.Context) (string, error) {
 		return err
 	})
 	if unable != "" {
-		return "not ready: " + unable, err
+		return s.String() + "; warning: " + unable, err
 	}
 	if err == nil && !s.registered && w.node.HasLeft() {
 		return "it has left the network: it can be stopped", nil
