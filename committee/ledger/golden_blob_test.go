@@ -14,7 +14,7 @@ func goldenBlobMessages() []Message {
 	id, root := counting[shard.BlobID](0x30), counting[shard.Hash](0x50)
 	return []Message{
 		GuardPool{
-			Pool: object.ID, Since: 0x0102030405060708, Depends: Marks{1, 63: 2}, Keeps: []shard.BlobID{id}, KeepsAll: true, Touches: Marks{3, 63: 4}, Pin: []byte{5, 6},
+			Pool: object.ID, Since: 0x0102030405060708, Depends: Marks{1, 63: 2}, Keeps: []shard.BlobID{id}, KeepsAll: true, Change: 7, Touches: Marks{3, 63: 4}, Pin: []byte{5, 6},
 		},
 		BurnFunds{Amount: 0x1122334455667788},
 		ReserveStorageFor{Size: 0x0102030405060708, Start: 0x0a0b0c0d, End: 0x1a1b1c1d},

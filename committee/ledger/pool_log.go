@@ -71,12 +71,14 @@ type LoggedBlob struct {
 	Object  committee.ObjectID
 	Height  uint64 // of the block that certified it
 	Number  uint64 // counts the certifications in the pool, from 1 on
+	Change  uint64 // see [GuardPool]
 	Touches Marks  // see [GuardPool]
 }
 
 // listFields leaves out what the key has.
 func (b *LoggedBlob) listFields(c *codec) {
 	c.u64(&b.Number)
+	c.u64(&b.Change)
 	c.fixed(b.Touches[:])
 }
 
@@ -177,7 +179,7 @@ func (x *execution) logCertified(b Blob) {
 	x.guard = nil
 	x.changeHistory(b.Pool, func(h *PoolHistory) {
 		h.Certified++
-		x.state.Set(poolLogKey(b.Pool, b.Point.Height, b.ID), encode(LoggedBlob{Number: h.Certified, Touches: guard.Touches}))
+		x.state.Set(poolLogKey(b.Pool, b.Point.Height, b.ID), encode(LoggedBlob{Number: h.Certified, Change: guard.Change, Touches: guard.Touches}))
 		if len(guard.Pin) > 0 {
 			x.state.Set(pinKey(b.Pool, b.ID), encode(PinnedBlob{Number: h.Certified, Pin: guard.Pin}))
 		}

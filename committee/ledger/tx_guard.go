@@ -18,14 +18,15 @@ const kindGuardPool byte = 140
 // GuardPool lets a transaction take effect only if one of the sender's pools is still as the sender saw it. So several
 // machines can change one pool without a lock. The sender gives each blob marks that stand for what it changes, and names
 // the marks that its decision depends on. It is refused if a blob with one of these was certified after the height Since,
-// or may have been: if such a blob was deleted, or if there are more than 256. Touches and Pin belong to the next blob of
-// a pool that the transaction certifies. A blob that is certified without a guard has all marks.
+// or may have been: if such a blob was deleted, or if there are more than 256. Change, Touches and Pin belong to the next blob
+// of a pool that the transaction certifies. A blob that is certified without a guard has all marks.
 type GuardPool struct {
 	Pool     committee.ObjectID
 	Since    uint64         // height of the state that the sender saw
 	Depends  Marks          // none: other blobs may have come since
 	Keeps    []shard.BlobID // must be certified in the pool, at most 64
 	KeepsAll bool           // no certified blob may have been deleted since
+	Change   uint64         // blobs of one change have the same number, and do not refuse each other; 0: none
 	Touches  Marks
 	Pin      []byte // at most 16 bytes; unless empty, the blob is pinned with them
 }
@@ -48,6 +49,7 @@ func (m *GuardPool) listFields(c *codec) {
 	c.fixed(m.Depends[:])
 	list(c, &m.Keeps, MaxKept, shard.BlobIDSize, func(c *codec, id *shard.BlobID) { c.blobID(id) })
 	c.bool(&m.KeepsAll)
+	c.u64(&m.Change)
 	c.fixed(m.Touches[:])
 	c.bytes(&m.Pin, MaxPin)
 }
@@ -95,7 +97,8 @@ func (x *execution) requireUntouched(m *GuardPool, h PoolHistory) *Error {
 	touched, compared := h.NewestDeleted > m.Since, 0
 	fault := AscendPoolLog(x.state, m.Pool, m.Since, func(b LoggedBlob) bool {
 		compared++
-		touched = touched || compared > maxCompared || b.Touches.overlaps(&m.Depends)
+		isSibling := m.Change != 0 && b.Change == m.Change
+		touched = touched || compared > maxCompared || !isSibling && b.Touches.overlaps(&m.Depends)
 		return !touched
 	})
 	if fault != nil {

@@ -73,6 +73,12 @@ func TestGuardPool(t *testing.T) {
 		{"nothing has changed", nothing, GuardPool{Depends: marksOf(3), Keeps: blobIDsOf(1), KeepsAll: true}, CodeOK},
 		{"a blob with other marks", func(p *guardedPool) { p.add(2, p.touching(4, 259)) }, GuardPool{Depends: marksOf(3)}, CodeOK},
 		{"a blob with the mark", func(p *guardedPool) { p.add(2, p.touching(4, 511)) }, GuardPool{Depends: marksOf(3, 511)}, CodePoolChanged},
+		{"a blob of the same change", func(p *guardedPool) {
+			p.add(2, GuardPool{Pool: p.pool, Change: 5, Touches: marksOf(3)})
+		}, GuardPool{Change: 5, Depends: marksOf(3)}, CodeOK},
+		{"a blob of another change", func(p *guardedPool) {
+			p.add(2, GuardPool{Pool: p.pool, Change: 6, Touches: marksOf(3)})
+		}, GuardPool{Change: 5, Depends: marksOf(3)}, CodePoolChanged},
 		{"a blob without a guard", func(p *guardedPool) { p.add(2) }, GuardPool{Depends: marksOf(3)}, CodePoolChanged},
 		{"it depends on nothing", func(p *guardedPool) { p.add(2) }, GuardPool{}, CodeOK},
 		{"a blob that is only registered", func(p *guardedPool) { p.register(2) }, GuardPool{Depends: marksOf(3)}, CodeOK},
