@@ -219,6 +219,9 @@ func (b *Bucket) Pool() ledger.Pool {
 	return b.pool
 }
 
+// Height returns the height of the ledger that the last [Bucket.Refresh] or change has seen.
+func (b *Bucket) Height() uint64 { return b.snapshot().height }
+
 // Tree returns the files as of the last [Bucket.Refresh] or change.
 func (b *Bucket) Tree() *tree.Tree {
 	b.mu.Lock()

@@ -145,7 +145,7 @@ func (g *blobGuard) messages(ctx context.Context) ([]ledger.Message, error) {
 		}
 	}
 	guard := ledger.GuardPool{
-		Pool: now.pool.ID, Since: now.height, Depends: g.depends, Touches: g.touches, Pin: g.pin,
+		Pool: now.pool.ID, Since: now.height, Depends: g.depends, Change: w.id, Touches: g.touches, Pin: g.pin,
 		Keeps: []shard.BlobID{now.anchor.blob}, KeepsAll: g.inParts || len(needs) >= ledger.MaxKept,
 	}
 	if !guard.KeepsAll {

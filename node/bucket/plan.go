@@ -54,7 +54,8 @@ func (b *Bucket) StoredPath(path string) string {
 
 // planChange checks the conditions of uploads, and finds out what the bucket lacks of them.
 func (b *Bucket) planChange(ctx context.Context, now *bucketState, uploads []Upload) (*changePlan, error) {
-	p := &changePlan{uploads: slices.Clone(uploads), conditions: map[string]func(*tree.Tree) error{}}
+	uploads = slices.DeleteFunc(slices.Clone(uploads), func(u Upload) bool { return u.isSkipped })
+	p := &changePlan{uploads: uploads, conditions: map[string]func(*tree.Tree) error{}}
 	if err := p.resolvePaths(now); err != nil {
 		return nil, err
 	}
@@ -136,7 +137,7 @@ func storableEntry(x tree.Entry, about *bucketDescription) tree.Entry {
 func (p *changePlan) sortUploads(now *tree.Tree, since time.Time, isKept func(tree.Version) bool) {
 	fresh := map[[32]byte]*pendingContent{}
 	for _, u := range p.uploads {
-		if old, ok := lookUp(now, u.Path); ok && old.Equal(&u.Entry) && isKept(old) || !ok && u.Kind == tree.Removed {
+		if old, ok := lookUp(now, u.Path); ok && !u.isMoved && old.Equal(&u.Entry) && isKept(old) || !ok && u.Kind == tree.Removed {
 			p.result.Same++
 			continue
 		}
@@ -159,7 +160,7 @@ func (p *changePlan) sortUploads(now *tree.Tree, since time.Time, isKept func(tr
 		} else {
 			p.result.Reused += u.Size
 		}
-		c.entries = append(c.entries, u.Entry)
+		c.entries, c.skips = append(c.entries, u.Entry), append(c.skips, u.Skip)
 	}
 	p.contents = slices.SortedFunc(maps.Values(fresh), func(x, y *pendingContent) int {
 		return cmp.Or(cmp.Compare(y.size, x.size), cmp.Compare(x.entries[0].Path, y.entries[0].Path))

@@ -37,8 +37,13 @@ type Upload struct {
 	// another machine may have changed the path, and the file is stored only if it still holds. Before version 8 of the
 	// ledger's rules, a change by another machine in the last moment goes unnoticed.
 	If func(now tree.Version, there bool) error
+	// Skip lets [Bucket.Put] store the other files if this one cannot be read, or changes meanwhile. It is called with the
+	// reason, and may be called for several files at a time. nil: the whole call fails.
+	Skip func(why error)
 
-	pieces []uint64 // see pieceSums; nil if Hashed
+	pieces    []uint64 // see pieceSums; nil if Hashed
+	isSkipped bool
+	isMoved   bool // it is written even if an equal file is there: another machine may be removing that
 }
 
 // Result says what a change of a bucket has done.
@@ -58,6 +63,7 @@ type pendingContent struct {
 	pieces  []uint64 // see pieceSums; nil: not known
 	fixed   bool     // see Upload
 	entries []tree.Entry
+	skips   []func(error) // of the entries; see Upload
 
 	describedLater bool // another blob describes the files that use it
 }
@@ -147,10 +153,12 @@ func (c *pendingChange) attempt(ctx context.Context) error {
 	err = c.store(w, ctx, plan.contents, plan.loose)
 	w.end()
 	c.result.Cost += w.cost
+	c.result.Files -= len(w.skipped)
+	c.result.Bytes = max(c.result.Bytes-w.skippedBytes, 0)
 	if err == nil {
 		return b.Refresh(ctx)
 	}
-	c.uploads = plan.without(w.recorded)
+	c.uploads = plan.without(append(w.recorded, w.skipped...))
 	return errors.Join(err, b.Refresh(ctx))
 }
 
@@ -215,7 +223,7 @@ func (b *Bucket) planMoves(ctx context.Context, now *bucketState, paths map[stri
 		if !ok {
 			return nil, notExist(from)
 		}
-		moved := Upload{Entry: old.Entry, Hashed: true}
+		moved := Upload{Entry: old.Entry, Hashed: true, isMoved: true}
 		moved.Path, _ = now.resolvePath(to)
 		if _, ok := targets[moved.Path]; ok {
 			return nil, fmt.Errorf("two files would be called %q", to)
@@ -274,26 +282,43 @@ func hashUploads(ctx context.Context, uploads []Upload) error {
 	group.SetLimit(hashesAtOnce)
 	for i := range uploads {
 		u := &uploads[i]
-		if u.Content = (tree.Location{}); u.Kind != tree.File || u.Hashed {
+		u.Content, u.isSkipped = tree.Location{}, false
+		if u.Kind != tree.File || u.Hashed {
 			continue
 		}
 		group.Go(func() error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			in, err := u.Open()
-			if err != nil {
-				return err
+			err := u.hash(ctx)
+			if err != nil && u.Skip != nil && ctx.Err() == nil {
+				u.isSkipped = true
+				u.Skip(err)
+				return nil
 			}
-			defer in.Close() //nolint:errcheck // read only
-			sum, pieces := sha256.New(), &pieceSums{}
-			if u.Size, err = io.Copy(io.MultiWriter(sum, pieces, heartbeat.Writer{}), in); err != nil {
-				return fmt.Errorf("read %s: %w", u.Path, err)
-			}
-			u.Hash, u.pieces = [32]byte(sum.Sum(nil)), pieces.all()
-			heartbeat.Beat()
-			return nil
+			return err
 		})
 	}
 	return group.Wait()
 }
+
+func (u *Upload) hash(ctx context.Context) error {
+	in, err := u.Open()
+	if err != nil {
+		return err
+	}
+	defer in.Close() //nolint:errcheck // read only
+	sum, pieces := sha256.New(), &pieceSums{}
+	if u.Size, err = io.Copy(io.MultiWriter(untilDone(ctx.Err), sum, pieces, heartbeat.Writer{}), in); err != nil {
+		return fmt.Errorf("read %s: %w", u.Path, err)
+	}
+	u.Hash, u.pieces = [32]byte(sum.Sum(nil)), pieces.all()
+	heartbeat.Beat()
+	return nil
+}
+
+// untilDone is a writer that discards what it gets, until the function returns an error.
+type untilDone func() error
+
+// Write implements [io.Writer].
+func (done untilDone) Write(b []byte) (int, error) { return len(b), done() }

@@ -7,6 +7,7 @@ import (
 	"hash"
 	"hash/maphash"
 	"io"
+	"slices"
 )
 
 // pieceSums computes a checksum for each piece of a content, with a seed that only this process knows. A file may
@@ -56,12 +57,38 @@ type verifiedReader struct {
 	err     error
 }
 
+// sourceError says that a content could not be read as it was hashed.
+type sourceError struct{ error }
+
+// Unwrap returns the reason.
+func (e sourceError) Unwrap() error { return e.error }
+
+// skip leaves a content out because of an error, if it is the content's own and all its files allow that. It reports whether
+// it has.
+func (w *bucketWrite) skip(c *pendingContent, err error) bool {
+	why, isOwn := errors.AsType[sourceError](err)
+	if !isOwn || slices.ContainsFunc(c.skips, func(skip func(error)) bool { return skip == nil }) {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i, skip := range c.skips {
+		skip(why.error)
+		w.skipped = append(w.skipped, c.entries[i].Path)
+	}
+	w.skippedBytes += c.size
+	return true
+}
+
 // openVerified opens a content for reading. If the bytes differ from those that were hashed, Read returns an
 // [ErrChanged].
 func (c *pendingContent) openVerified() (io.ReadCloser, error) {
 	in, err := c.open()
-	if err != nil || c.fixed {
-		return in, err
+	if err != nil {
+		return nil, sourceError{err}
+	}
+	if c.fixed {
+		return in, nil
 	}
 	return &verifiedReader{ReadCloser: in, content: c, sum: sha256.New(), buffer: make([]byte, min(c.size+1, pieceSize))}, nil
 }
@@ -73,6 +100,9 @@ func (v *verifiedReader) Read(b []byte) (int, error) {
 			return 0, v.err
 		}
 		v.err = v.next()
+		if v.err != nil && !errors.Is(v.err, io.EOF) {
+			v.err = sourceError{v.err}
+		}
 	}
 	n := copy(b, v.piece)
 	v.piece = v.piece[n:]

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -32,6 +33,7 @@ const (
 // bucketWrite is one attempt to store a change of a bucket.
 type bucketWrite struct {
 	bucket *Bucket
+	id     uint64      // random, for the ledger
 	state  bucketState // from which the change was planned
 	params shard.Params
 	about  *bucketDescription
@@ -41,14 +43,16 @@ type bucketWrite struct {
 	// conditions must hold for the tree when the entry of their path is certified.
 	conditions map[string]func(*tree.Tree) error
 
-	mu       sync.Mutex // mu guards the fields below.
-	progress func(done, all int64)
-	done     int64
-	cost     uint64
-	room     uint64                          // encoded bytes of room that are bought but not used yet
-	late     []tree.Entry                    // entries of stored contents that are not in the same blobs
-	parts    map[shard.BlobID][]shard.BlobID // of the files that were stored in parts
-	recorded []string                        // the paths whose entries are certified
+	mu           sync.Mutex // mu guards the fields below.
+	progress     func(done, all int64)
+	done         int64
+	cost         uint64
+	room         uint64                          // encoded bytes of room that are bought but not used yet
+	late         []tree.Entry                    // entries of stored contents that are not in the same blobs
+	parts        map[shard.BlobID][]shard.BlobID // of the files that were stored in parts
+	skipped      []string                        // the paths that were left out
+	skippedBytes int64
+	recorded     []string // the paths whose entries are certified
 }
 
 // storeApart stores contents and records entries, each as soon as it can. It stores large files first.
@@ -96,7 +100,7 @@ func (b *Bucket) newWrite(ctx context.Context, now bucketState) (*bucketWrite, e
 	if err != nil {
 		return nil, err
 	}
-	w := &bucketWrite{bucket: b, state: now, params: net.Committee.Params(), about: now.about, parts: map[shard.BlobID][]shard.BlobID{}}
+	w := &bucketWrite{bucket: b, id: rand.Uint64(), state: now, params: net.Committee.Params(), about: now.about, parts: map[shard.BlobID][]shard.BlobID{}}
 	if w.about.isPublic() {
 		return w, nil
 	}

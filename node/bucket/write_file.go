@@ -68,6 +68,9 @@ func (w *bucketWrite) storeFile(ctx context.Context, c *pendingContent, waitForR
 			return err
 		}
 	}
+	if w.skip(c, err) {
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("store %s: %w", c.entries[0].Path, err)
 	}

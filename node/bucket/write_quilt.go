@@ -17,6 +17,7 @@ import (
 // builtQuilt is a quilt that is ready to be stored.
 type builtQuilt struct {
 	quilt    *quilt.Quilt
+	batch    quiltBatch // from sendQuilts
 	changes  sealedChanges
 	late     []tree.Entry // entries for its contents that its changes do not have
 	contents int
@@ -60,8 +61,11 @@ func (w *bucketWrite) sendQuilts(ctx context.Context, groups []quiltBatch) (left
 			if q, fault = w.buildQuilt(groups[i], true); fault != nil {
 				return
 			}
+			if q.contents+len(q.changes.Entries) == 0 { // all were skipped
+				continue
+			}
 			item := w.itemOf(q)
-			q.quilt = nil // the contents need not stay in memory
+			q.batch, q.quilt = groups[i], nil // the contents need not stay in memory
 			built = append(built, q)
 			if !yield(item) {
 				return
@@ -75,7 +79,7 @@ func (w *bucketWrite) sendQuilts(ctx context.Context, groups []quiltBatch) (left
 		case o.Err == nil:
 			w.recordStored(storedBlob{StoreResult: r, role: roleChanges, changes: &q.changes, late: q.late, bytes: q.bytes, room: r.Encoded, cost: r.Cost})
 		case isRoomTaken(o.Err):
-			left, full = append(left, groups[i]), o.Err
+			left, full = append(left, q.batch), o.Err
 		case fault == nil:
 			fault = fmt.Errorf("store a quilt of %d files: %w", q.contents, o.Err)
 		}
@@ -99,6 +103,10 @@ func (w *bucketWrite) buildQuilt(g quiltBatch, isFinal bool) (q *builtQuilt, err
 		source.Data, source.Size = bytes.NewReader(nil), w.storedSize(c.size)
 		if isFinal {
 			data, err := w.readSealed(c)
+			if w.skip(c, err) {
+				q.contents--
+				continue
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -157,7 +165,7 @@ func (w *bucketWrite) readSealed(c *pendingContent) ([]byte, error) {
 		return nil, err
 	}
 	if int64(len(data)) != c.size {
-		return nil, fmt.Errorf("%s: %w", c.entries[0].Path, ErrChanged)
+		return nil, sourceError{fmt.Errorf("%s: %w", c.entries[0].Path, ErrChanged)}
 	}
 	return w.encryptContent(data)
 }

@@ -81,7 +81,7 @@ func tellCleaned(a *cli.App, b *bucket.Bucket, done bucket.Cleaned) error {
 	a.PrintNotice("%s deleted; the bucket has %s of room, %s less than before", cli.FormatCount(done.Blobs, "blob"), cli.FormatSize(size), cli.FormatSize(done.Freed))
 	switch {
 	case b.Standing() != bucket.Signed:
-		a.PrintNotice("removed small files stay while others share their blobs; floe bucket adopt %s allows clean --repack-old, which deletes them", b.Name())
+		a.PrintNotice("removed small files stay while others share their blobs; to delete them, run floe bucket adopt %[1]s, then floe bucket clean %[1]s --repack-old", b.Name())
 	case !b.Repacks():
 		a.PrintNotice("removed small files stay while others share their blobs, until the network has version 8 of its rules")
 	case done.Skipped > 0:

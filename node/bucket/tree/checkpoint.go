@@ -31,7 +31,7 @@ func (t *Tree) Checkpoint(before time.Time, isKept func(shard.BlobID) bool) *Che
 	for latest := range t.histories() {
 		versions = append(versions[:0], latest)
 		for h := latest; h.earlier != nil; h = h.earlier {
-			isLost := h.earlier.entry.Kind == File && !isKept(h.earlier.location().Blob)
+			isLost := h.earlier.entry.Kind == File && (!t.hasContent(h.earlier) || !isKept(h.earlier.location().Blob))
 			if !h.record.Changes.Time.Before(before) && !isLost {
 				versions = append(versions, h.earlier)
 			} else {

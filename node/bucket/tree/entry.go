@@ -39,7 +39,7 @@ const (
 	Link
 	Removed
 	// Folder keeps a folder with its time and mode, even if it is empty. Its path ends with a slash, also when it is removed.
-	// Only [Tree.Folders] and [Tree.LookupFolder] return it. Format 1 does not have it.
+	// A slash alone is the bucket's own folder. Only [Tree.Folders] and [Tree.LookupFolder] return it. Format 1 does not have it.
 	Folder
 	kinds
 )
@@ -111,6 +111,9 @@ func (x *Entry) isOfFolder() bool { return strings.HasSuffix(x.Path, "/") }
 
 func (x *Entry) checkPath() error {
 	path := x.Path
+	if path == "/" && (x.Kind == Folder || x.Kind == Removed) {
+		return nil
+	}
 	if x.Kind == Folder && !x.isOfFolder() {
 		return fmt.Errorf("%w: %q is a folder, and does not end with a slash", ErrPath, shortenPath(path))
 	}
