@@ -12,7 +12,7 @@ var files embed.FS
 
 // order lists the topics in the order in which a newcomer reads them.
 var order = []string{
-	"getting-started", "storing-files", "buckets", "policies", "s3", "websites", "pages", "building-apps", "running-a-node", "audits", "breaking-a-network",
+	"getting-started", "storing-files", "buckets", "sync-folders", "policies", "s3", "websites", "pages", "building-apps", "running-a-node", "audits", "breaking-a-network",
 	"how-it-works", "security", "figures", "developing",
 	"walrus-encoding", "walrus-ledger", "walrus-service", // which comments in the code cite
 }
