@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/floe-storage/floe/internal/heartbeat"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/bucket/tree"
 )
@@ -151,6 +152,7 @@ func (w *sparseWriter) Write(b []byte) (int, error) {
 		i = end + len(blockAt(end))
 	}
 	w.at += int64(len(b))
+	heartbeat.Beat()
 	w.told(int64(len(b)))
 	return len(b), nil
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/floe-storage/floe/internal/heartbeat"
 	"github.com/floe-storage/floe/internal/ignore"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/bucket/tree"
@@ -191,6 +192,7 @@ func (p *Pair) runPass(ctx context.Context) (*pass, error) {
 }
 
 func (p *Pair) showProgress(step string, done, all int64) {
+	heartbeat.Beat()
 	if p.cfg.Progress == nil {
 		return
 	}

@@ -134,7 +134,7 @@ var rooms = map[string][]string{
 	},
 	"node/bucket/tree":       {"shard", "shard/bcs", "committee", "internal/signedtext"},
 	"internal/signedtext":    {},
-	"internal/foldersync":    {"durable", "internal/ignore", "node/bucket", "node/bucket/tree", "node/client", "shard/bcs", "shard/store"},
+	"internal/foldersync":    {"durable", "internal/heartbeat", "internal/ignore", "node/bucket", "node/bucket/tree", "node/client", "shard/bcs", "shard/store"},
 	"internal/ignore":        {"textfile"},
 	"internal/synctrial":     {},
 	"node/share/browsertest": {},

@@ -25,6 +25,7 @@ type copyCommand struct {
 	net       connect.Flags
 	deep, dry bool
 	version   int
+	at        atFlag
 }
 
 func newCpCommand(a *cli.App) *cobra.Command {
@@ -42,7 +43,8 @@ in them that the bucket has never had is kept as a conflict copy before it is re
 Examples:
   floe cp holiday.jpg photos:2026/
   floe cp -r ~/Documents papers:
-  floe cp photos:2026/holiday.jpg .` + cli.ExitHelp(cli.ExitNotFound, cli.ExitUnavailable, cli.ExitFunds, cli.ExitWrongNetwork, cli.ExitRefused),
+  floe cp photos:2026/holiday.jpg .
+  floe cp -r --at 2d papers:Documents restored` + cli.ExitHelp(cli.ExitNotFound, cli.ExitUnavailable, cli.ExitFunds, cli.ExitWrongNetwork, cli.ExitRefused),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
 				return cli.ExactArgs(2, "what to copy, and where to")(cmd, args)
@@ -56,6 +58,7 @@ Examples:
 	cmd.Flags().BoolVarP(&c.deep, "recursive", "r", false, "copy folders with all that is in them")
 	cmd.Flags().BoolVar(&c.dry, "dry-run", false, "print what copying into a bucket would cost, and do nothing")
 	cmd.Flags().IntVar(&c.version, "version", 1, "copy an earlier version of a file, as floe versions numbers them")
+	c.at.addFlag(cmd)
 	c.net.AddFlags(cmd, true)
 	return cmd
 }
@@ -67,8 +70,10 @@ func (c *copyCommand) checkFlags(isUp bool) error {
 		return cli.WrongUsage(fmt.Errorf("there is no version %d", c.version), "1 is the latest; floe versions lists them")
 	case !isUp && c.dry:
 		return cli.WrongUsage(errors.New("--dry-run is for copying into a bucket"), "reading costs nothing")
-	case isUp && c.version > 1:
-		return cli.WrongUsage(errors.New("--version is for copying from a bucket"), "a file on this machine has only one version")
+	case isUp && (c.version > 1 || c.at.isSet()):
+		return cli.WrongUsage(errors.New("--version and --at are for copying from a bucket"), "a file on this machine has only one version")
+	case c.version > 1 && c.at.isSet():
+		return cli.WrongUsage(errors.New("--version and --at both choose a version"), "give one of them")
 	}
 	return nil
 }
@@ -214,8 +219,10 @@ func (c *copyCommand) putOrPrice(ctx context.Context, b *bucket.Bucket, uploads 
 
 // copyDown copies files and folders from a bucket to this machine.
 func (c *copyCommand) copyDown(ctx context.Context, a *cli.App, b *bucket.Bucket, sources []bucketPath, target string) error {
-	files := b.Tree()
-	var err error
+	files, err := c.at.treeOf(ctx, b)
+	if err != nil {
+		return err
+	}
 	into := len(sources) > 1 || strings.HasSuffix(target, "/") || cli.IsDir(target)
 	for _, p := range sources {
 		p.path = files.Find(p.path)
@@ -226,7 +233,7 @@ func (c *copyCommand) copyDown(ctx context.Context, a *cli.App, b *bucket.Bucket
 		if p.path == "" || files.HasFolder(p.path) {
 			err = c.fetchFolder(ctx, a, b, files, p, to)
 		} else {
-			err = c.fetchFile(ctx, a, b, files, p, to)
+			err = c.fetchFile(ctx, a, b, p, to)
 		}
 		if err != nil {
 			return err
@@ -235,8 +242,8 @@ func (c *copyCommand) copyDown(ctx context.Context, a *cli.App, b *bucket.Bucket
 	return nil
 }
 
-func (c *copyCommand) fetchFile(ctx context.Context, a *cli.App, b *bucket.Bucket, files *tree.Tree, p bucketPath, to string) error {
-	v, err := versionOf(b, p, c.version)
+func (c *copyCommand) fetchFile(ctx context.Context, a *cli.App, b *bucket.Bucket, p bucketPath, to string) error {
+	v, err := chooseVersion(ctx, b, p, &c.at, c.version)
 	if err != nil {
 		return err
 	}
@@ -253,7 +260,7 @@ func (c *copyCommand) fetchFolder(ctx context.Context, a *cli.App, b *bucket.Buc
 		return cli.WrongUsage(fmt.Errorf("%v is a folder", p), "-r copies it with all that is in it")
 	}
 	if c.version > 1 {
-		return cli.WrongUsage(fmt.Errorf("%v is a folder, and --version is for files", p), "floe versions lists those")
+		return cli.WrongUsage(fmt.Errorf("%v is a folder, and --version is for files", p), "--at copies a folder as it was at a time")
 	}
 	cfg := foldersync.Config{Dir: to, Bucket: b, Prefix: p.path, Direction: foldersync.Down, At: files, IsCopy: true}
 	r, err := runPair(ctx, a, cfg)

@@ -20,6 +20,7 @@ import (
 type syncCommand struct {
 	net                   connect.Flags
 	cfg                   foldersync.Config
+	at                    atFlag
 	both, watch, noExtend bool
 }
 
@@ -58,6 +59,7 @@ Examples:
 	f.BoolVar(&c.noExtend, "no-extend", false, "with --watch: pay for no more time, and only warn before the bucket ends")
 	f.StringArrayVar(&c.cfg.Exclude, "exclude", nil, "leave out what matches this pattern; may be given again")
 	f.StringArrayVar(&c.cfg.Include, "include", nil, "take what matches this pattern although it is excluded; may be given again")
+	c.at.addFlag(cmd)
 	c.net.AddFlags(cmd, true)
 	return cmd
 }
@@ -74,6 +76,8 @@ func (c *syncCommand) checkFlags(isUp bool) error {
 		return refuse("--force with --watch would remove any number of files at any time", "run sync once with --force; a running --watch then goes on")
 	case c.noExtend && !c.watch:
 		return refuse("--no-extend without --watch", "only --watch extends a bucket")
+	case c.at.isSet() && (isUp || c.both || c.watch):
+		return refuse("--at is for one copy from a bucket", "floe bucket rollback takes the bucket itself back")
 	}
 	if _, err := ignore.New(c.cfg.Exclude, c.cfg.Include); err != nil {
 		return cli.WrongUsage(err, "such as *.tmp, cache/, /build or doc/**/*.pdf")
@@ -121,7 +125,13 @@ func (c *syncCommand) run(ctx context.Context, a *cli.App, source, target string
 
 // findPlace completes the configuration for a place in a bucket.
 func (c *syncCommand) findPlace(ctx context.Context, a *cli.App, b *bucket.Bucket, p bucketPath, isTarget bool) error {
-	files := b.Tree()
+	files, err := c.at.treeOf(ctx, b)
+	if err != nil {
+		return err
+	}
+	if c.at.isSet() {
+		c.cfg.At = files
+	}
 	p.path = files.Find(p.path)
 	_, isFile := files.Lookup(p.path)
 	if isMissing := p.path != "" && !files.HasFolder(p.path); isMissing && (isFile || !isTarget) {
