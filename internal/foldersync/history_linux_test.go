@@ -16,6 +16,28 @@ var (
 	diskHistories = flag.Uint64("histories", 40, "number of these histories")
 )
 
+// runStep does the run of a step with a folder of a bucket.
+func runStep(ctx context.Context, r synctrial.Run, prefix string, remote remoteFolder) (Report, error) {
+	cfg := Config{
+		Dir: r.Dir, StateDir: r.StateDir, Prefix: prefix, Delete: true, Force: r.Act != synctrial.Unmounted, DryRun: r.Act == synctrial.DryRun,
+		Direction: map[synctrial.Mode]Direction{synctrial.Up: Up, synctrial.Down: Down, synctrial.Both: Both}[r.Mode],
+		Exclude:   []string{synctrial.Excluded}, WritesAtOnce: 1, Progress: func(string, int64, int64) { r.Moment() },
+	}
+	switch {
+	case r.Act == synctrial.Mistyped && cfg.Direction == Down:
+		cfg.Prefix += "n"
+	case r.Act == synctrial.Mistyped:
+		cfg.Dir += "n"
+	case cfg.Direction == Down && !remote.Tree().HasFolder(prefix):
+		return Report{}, nil
+	}
+	p, err := openPair(cfg, remote, [32]byte{})
+	if err != nil {
+		return Report{}, err
+	}
+	return p.Run(ctx)
+}
+
 // checkOnDisk plays a history on real folders and a bucket in memory.
 func checkOnDisk(t *testing.T, h synctrial.History) error {
 	t.Helper()
@@ -28,24 +50,9 @@ func checkOnDisk(t *testing.T, h synctrial.History) error {
 			m := &fakeMachine{fakeBucket: b, fails: func(isRead bool) error {
 				return map[synctrial.Act]error{synctrial.Outage: client.ErrUnavailable, synctrial.FullDisk: map[bool]error{true: syscall.ENOSPC}[isRead]}[r.Fails()]
 			}}
-			cfg := Config{
-				Dir: r.Dir, StateDir: r.StateDir, Prefix: "in", Delete: true, Force: r.Act != synctrial.Unmounted, DryRun: r.Act == synctrial.DryRun,
-				Direction: map[synctrial.Mode]Direction{synctrial.Up: Up, synctrial.Down: Down, synctrial.Both: Both}[r.Mode],
-				Exclude:   []string{synctrial.Excluded}, WritesAtOnce: 1, Progress: func(string, int64, int64) { r.Moment() },
-			}
-			if r.Act == synctrial.Mistyped && cfg.Direction == Down {
-				cfg.Prefix += "n"
-			} else if r.Act == synctrial.Mistyped {
-				cfg.Dir += "n"
-			} else if cfg.Direction == Down && !b.tree.HasFolder(cfg.Prefix) {
-				return false, false, nil
-			}
-			p, err := openPair(cfg, m, [32]byte{})
-			if err != nil {
-				return false, false, err
-			}
+			m.look()
 			height := b.height
-			report, err := p.Run(ctx)
+			report, err := runStep(ctx, r, "in", m)
 			return report.Changed() || b.height > height, len(report.LeftOut) > 0, err
 		},
 	})

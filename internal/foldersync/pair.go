@@ -72,6 +72,8 @@ type Report struct {
 	Planned   []Step   // of a dry run
 	// LostFolders counts the empty folders that a bucket of format 1 cannot keep.
 	LostFolders int
+	// IsUnavailable says that a file was left out because the network has not delivered it.
+	IsUnavailable bool
 }
 
 // Changed reports whether the run has done anything to a file.
@@ -176,6 +178,7 @@ func (r *Report) add(pass *Report, isFirst bool) {
 	r.Stored, r.Written, r.Removed = r.Stored+pass.Stored, r.Written+pass.Written, r.Removed+pass.Removed
 	r.Bytes, r.NewBytes, r.Cost = r.Bytes+pass.Bytes, r.NewBytes+pass.NewBytes, r.Cost+pass.Cost
 	r.Conflicts, r.Discarded, r.LeftOut = append(r.Conflicts, pass.Conflicts...), append(r.Discarded, pass.Discarded...), pass.LeftOut
+	r.IsUnavailable = pass.IsUnavailable
 }
 
 func (p *Pair) runPass(ctx context.Context) (*pass, error) {

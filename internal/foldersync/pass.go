@@ -195,6 +195,7 @@ func (s *pass) leaveOut(path string, why error) {
 	defer s.mu.Unlock()
 	reason := strings.TrimPrefix(reasonOf(why), s.pathInBucket(path)+": ")
 	s.report.LeftOut = append(s.report.LeftOut, LeftOut{path, reason})
+	s.report.IsUnavailable = s.report.IsUnavailable || errors.Is(why, client.ErrUnavailable)
 	s.sawChanges = s.sawChanges || errors.Is(why, errChanged) || errors.Is(why, bucket.ErrChanged)
 }
 

@@ -58,7 +58,7 @@ func (p *Pair) Watch(ctx context.Context, told func(Report, error)) error {
 		if err != nil {
 			p.watcher.forgetBelow("")
 		}
-		p.waitForChange(ctx, retry, time.Since(began))
+		p.waitForChange(ctx, retry, time.Since(began), err != nil)
 	}
 }
 
@@ -79,7 +79,7 @@ func (p *Pair) look(ctx context.Context) error {
 }
 
 // waitForChange returns when a side may have changed, or after retry unless that is 0. The last run has taken a time.
-func (p *Pair) waitForChange(ctx context.Context, retry, took time.Duration) {
+func (p *Pair) waitForChange(ctx context.Context, retry, took time.Duration, hasFailed bool) {
 	w, ended := p.watcher, time.Now()
 	tick := time.NewTicker(lookPause)
 	defer tick.Stop()
@@ -99,10 +99,7 @@ func (p *Pair) waitForChange(ctx context.Context, retry, took time.Duration) {
 			w.forgetBelow("")
 			return
 		}
-		if retry > 0 && time.Since(ended) < retry {
-			continue
-		}
-		if retry > 0 || p.look(ctx) != nil || p.hasNews() {
+		if retry > 0 && time.Since(ended) >= retry || !hasFailed && (p.look(ctx) != nil || p.hasNews()) {
 			return
 		}
 	}

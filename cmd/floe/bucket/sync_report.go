@@ -152,6 +152,9 @@ func tellSynced(a *cli.App, cfg *foldersync.Config, r *foldersync.Report) error 
 
 // exitIfLeftOut returns the error of a command that has done all but the files that it has named.
 func exitIfLeftOut(r *foldersync.Report) error {
+	if r.IsUnavailable {
+		return cli.ExitWith(cli.ExitUnavailable)
+	}
 	if len(r.LeftOut) > 0 {
 		return cli.ExitWith(cli.ExitError)
 	}
