@@ -14,7 +14,7 @@ func TestBucketExamples(t *testing.T) {
 	t.Parallel()
 	root := newRootCommand((&cli.App{}))
 	var commands []*cobra.Command
-	for _, name := range []string{"bucket", "ls", "cp", "cat", "mv", "rm", "versions", "sync"} {
+	for _, name := range []string{"bucket", "ls", "cp", "cat", "mv", "rm", "versions", "sync", "folder"} {
 		cmd, _, err := root.Find([]string{name})
 		if err != nil {
 			t.Fatal(err)

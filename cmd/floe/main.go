@@ -12,6 +12,7 @@
 //	                                          make buckets, which keep files with names
 //	floe ls|cp|cat|mv|rm|versions BUCKET:PATH use them
 //	floe sync DIR BUCKET:                     copy the changes in a folder to a bucket, or back
+//	floe folder add|list|pause|resume|remove  keep folders in step with buckets, also after a reboot
 //	floe quilt store|ls|get                   keep many small files as one blob
 //	floe status ID|FILE                       show what the ledger knows about a blob
 //	floe blob-id --shards N FILE|-            compute a blob ID without a network

@@ -45,6 +45,8 @@ type Config struct {
 	Buckets func(ctx context.Context) ([]*bucket.Bucket, error)
 	// EndedBuckets lists the buckets of Account that have ended. It may be nil.
 	EndedBuckets func(context.Context) ([]*bucket.EndedError, error)
+	// Folders lists the folders of this machine that are kept in step with buckets of Account. It may be nil.
+	Folders func() ([]SyncedFolder, error)
 	// Access says what the API lets the sender of a request do. Nil: nothing.
 	Access func(*http.Request) httpapi.Access
 	// Node is the node that serves the pages. Nil: a gateway does.

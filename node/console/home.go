@@ -33,6 +33,7 @@ type homeView struct {
 	Balance uint64               `json:"balance"` // FROST
 	Buckets []bucketRow          `json:"buckets"`
 	Ended   []*bucket.EndedError `json:"endedBuckets,omitempty"`
+	Folders []SyncedFolder       `json:"folders,omitempty"`
 	Files   []fileRow            `json:"files"` // those that end first
 	Total   int                  `json:"totalFiles"`
 	Keep    *keepOffer           `json:"keep,omitempty"`
@@ -290,6 +291,7 @@ func (c *Console) buildHome(ctx context.Context, v visit) (*page, error) {
 	if owned.partial != nil {
 		p.Mood, p.Next = moodWait, strings.TrimSpace(p.Next+" Some files in parts are listed part by part, for too few nodes answer to read their lists.")
 	}
+	c.addFolders(p, view)
 	p.parts = []string{"files"}
 	if view.Drop != nil {
 		p.parts = []string{"-drop", "files"}

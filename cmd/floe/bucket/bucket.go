@@ -1,5 +1,5 @@
 // Package bucket has the commands for buckets, the files in them, links to files, and websites: floe bucket, ls, cp, cat,
-// mv, rm, versions, sync, share and site.
+// mv, rm, versions, sync, folder, share and site.
 package bucket
 
 import (
@@ -153,7 +153,7 @@ func makeBucketPathCommand(a *cli.App, cmd *cobra.Command, args int, do func(ctx
 
 // Commands returns the commands for buckets, the files in them, links to files, and websites.
 func Commands(a *cli.App) []*cobra.Command {
-	return []*cobra.Command{newBucketCommand(a), newLsCommand(a), newCpCommand(a), newCatCommand(a), newMvCommand(a), newRmCommand(a), newVersionsCommand(a), newSyncCommand(a), newFileLinkCommand(a), newSiteCommand(a)}
+	return []*cobra.Command{newBucketCommand(a), newLsCommand(a), newCpCommand(a), newCatCommand(a), newMvCommand(a), newRmCommand(a), newVersionsCommand(a), newSyncCommand(a), newFolderCommand(a), newFileLinkCommand(a), newSiteCommand(a)}
 }
 
 func newBucketCommand(a *cli.App) *cobra.Command {

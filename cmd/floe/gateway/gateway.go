@@ -201,7 +201,7 @@ func (g *gateway) serve(ctx context.Context, a *cli.App) (err error) {
 		a.PrintNotice("metrics on %s", measures.url())
 		beside = append(beside, func(ctx context.Context) error { return measures.run(ctx, append(gatherers, api.Metrics())) })
 	}
-	pages, err := newPages(session, api, buckets)
+	pages, err := newPages(a, session, api, buckets)
 	if err != nil {
 		return err
 	}
