@@ -249,7 +249,7 @@ func filesAt(t *tree.Tree, p bucketPath, deep bool) ([]listedFile, error) {
 			found = append(found, toListed(v))
 		}
 		for v := range t.Folders(p.prefix()) {
-			if v.Path != p.prefix() && isEmptyFolder(t, v.Path) {
+			if v.Path != p.path+"/" && isEmptyFolder(t, v.Path) {
 				found = append(found, listedFile{Path: strings.TrimSuffix(v.Path, "/"), Kind: "folder"})
 			}
 		}

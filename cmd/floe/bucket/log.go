@@ -95,7 +95,9 @@ func changesAt(t *tree.Tree, p bucketPath) []loggedChange {
 		default:
 			c.Stored++
 		}
-		c.First = cmp.Or(c.First, v.Path)
+		if c.First == "" || strings.HasSuffix(c.First, "/") && !strings.HasSuffix(v.Path, "/") { // a file says more than a folder
+			c.First = v.Path
+		}
 		byHeight[v.Height] = c
 	}
 	return slices.SortedFunc(maps.Values(byHeight), func(x, y loggedChange) int { return cmp.Compare(x.Height, y.Height) })
