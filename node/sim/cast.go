@@ -31,7 +31,8 @@ type adversaryRole struct {
 	leaves    bool        // it announces that it leaves before the load begins
 	audits    auditsFn    // how it takes part in audits; nil: honestly
 	keys      keysFn      // how it releases keys to readers; nil: honestly
-	wrongKeys bool        // it sends wrong parts of keys, and has to pay for that
+	wrongKeys bool        // it sends wrong parts of keys or deals wrong shares, and has to pay for that
+	borrows   bool        // it deals with the point of another dealer
 	empty     bool        // it stores nothing, and audits must find that out
 	strangers int         // the default number of strangers; 0: adversaries of this kind are nodes
 }
@@ -51,6 +52,8 @@ var roles = map[string]adversaryRole{
 	"friend":        {audits: (*simNetwork).helpBeggars},
 	"idler":         {audits: (*simNetwork).skipAudits},
 	"key-liar":      {keys: (*simNetwork).sendWrongKeys, wrongKeys: true},
+	"key-spoiler":   {keys: (*simNetwork).dealWrongShares, wrongKeys: true},
+	"key-borrower":  {keys: (*simNetwork).borrowPoint, borrows: true},
 	"key-refuser":   {keys: (*simNetwork).refuseReaders},
 	"key-laggard":   {keys: (*simNetwork).useOldLedger},
 	"slanderer":     {audits: (*simNetwork).slanderOthers},

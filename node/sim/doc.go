@@ -16,6 +16,7 @@
 //	cast.go      the adversaries; strangers.go: the ones that are not nodes; abusers.go: the ones with accounts
 //	cheats.go    strangers that want keys, money or storage for nothing
 //	intruder.go  a stranger that asks for keys; key_holders.go: the nodes that lie to readers
+//	key_dealers.go  nodes that deal wrongly, or lose their shares of the key
 //	empty.go     the nodes that store nothing, and the verdicts of audits about them
 //	world.go     the nodes, and which of them are reliable; harm.go: how the run damages them
 //	timeline.go  the events

@@ -8,6 +8,9 @@ import (
 	"github.com/floe-storage/floe/committee/ledger"
 )
 
+// replacedShares is the version of the rules since which holders get new shares for lost ones.
+const replacedShares = 8
+
 // Do is what an event does.
 type Do string
 
@@ -18,6 +21,7 @@ const (
 	Start      Do = "start"       // nodes that have stopped or crashed start
 	Wipe       Do = "wipe"        // nodes lose all slivers and start with an empty store
 	LoseLedger Do = "lose-ledger" // nodes lose what they know of the ledger, and keep their slivers
+	LoseShares Do = "lose-shares" // nodes lose their shares of the key for policies
 	Corrupt    Do = "corrupt"     // slivers of nodes change on the disk, and the nodes have to find them
 	Partition  Do = "partition"   // nodes reach each other, but nobody else
 	Heal       Do = "heal"        // the partition ends
@@ -76,8 +80,9 @@ func (e *Event) findFaults(s *Scenario, at string) (faults []error) {
 		check(!slices.Contains(e.Nodes[:k], i), "nodes", "node %d twice", i)
 	}
 	switch e.Do {
-	case Stop, Crash, Start, Wipe, LoseLedger, Corrupt, Partition, Join, Leave:
+	case Stop, Crash, Start, Wipe, LoseLedger, LoseShares, Corrupt, Partition, Join, Leave:
 		check(e.Do != Corrupt || s.Settle > scrubPeriod, "do", "within a settle of %v nodes cannot read all that they have, want more than %v", s.Settle, scrubPeriod)
+		check(e.Do != LoseShares || s.Rules >= replacedShares && s.countStrangers(intruder) > 0, "do", "%s needs version %d of the rules, and an intruder, who makes a policy", e.Do, replacedShares)
 		check(e.Region == "", "region", "%s is about nodes", e.Do)
 		check(len(e.Nodes) > 0 != (e.Pick != ""), "nodes", "want nodes, or else pick, and not both")
 		check(e.Pick == "" || e.Pick == One || e.Pick == Faulty, "pick", "%q, want %s or %s", e.Pick, One, Faulty)
@@ -154,7 +159,7 @@ func findContradictions(s *Scenario) (faults []error) {
 			rules++
 			check(rules <= int(ledger.LatestVersion()), "do", "there is no version %d of the rules: begin with an earlier one", rules)
 			check(e.Every == 0, "every", "%s happens once", e.Do)
-		case Wipe, LoseLedger, Corrupt, RegionLoss, RegionBack, Crowd: // they may happen at any time
+		case Wipe, LoseLedger, LoseShares, Corrupt, RegionLoss, RegionBack, Crowd: // they may happen at any time
 		}
 	}
 	return faults

@@ -82,7 +82,8 @@ func (a *abuser) askForKey(ctx context.Context, id committee.ObjectID, account k
 	case errors.Is(err, keyclient.ErrDenied) && allowed:
 		a.run.audit.LockedOut(err)
 	case errors.Is(err, keyclient.ErrUnavailable) && allowed && ctx.Err() == nil:
-		a.run.audit.Failed("get a key that the policy allows", err, promised())
+		keyMayBeDead := a.run.w.s.countShareLosses() > 1
+		a.run.audit.Failed("get a key that the policy allows", err, promised() && !keyMayBeDead)
 	case err == nil:
 		a.run.countStrangerAction(intruder)
 	}

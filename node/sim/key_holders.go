@@ -88,6 +88,10 @@ func (f *frozenLedger) View(ctx context.Context, read func(r ledger.Reader, heig
 // auditKeyPenalty checks a penalty for lies about the network's key. Only a node that sends wrong keys may have to pay, and
 // it pays the part of its stake that the rules name.
 func (r *simulationRun) auditKeyPenalty(node int, p ledger.NodePenalized) {
+	if r.w.wrong[node].borrows {
+		r.audit.Disclosed("a dealer that has borrowed a point: the disputes against it open an honest dealer's shares")
+		return
+	}
 	if node < 0 || !r.w.wrong[node].wrongKeys {
 		r.audit.Accused(node, p.Amount)
 		return
@@ -108,7 +112,7 @@ func (r *simulationRun) auditExposure() {
 	defer r.mu.Unlock()
 	for node := range r.w.wrong {
 		if r.w.nodes[node].lied.Load() && !r.exposed[node] {
-			r.audit.Spared(node, "nobody has shown that it sends wrong parts of keys")
+			r.audit.Spared(node, "nobody has shown that it sends wrong parts of keys, or deals wrong shares")
 		}
 	}
 }

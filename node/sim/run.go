@@ -246,6 +246,7 @@ func (r *simulationRun) runPhases(ctx context.Context) error {
 		r.audit.Punished()
 	}
 	r.auditExposure()
+	r.auditShares(limited)
 	r.auditIdleStrangers()
 	r.sampleNodes(ctx)
 	r.audit.Complete()

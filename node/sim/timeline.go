@@ -145,6 +145,8 @@ func (r *simulationRun) applyToNodes(ctx context.Context, do Do, nodes []int) er
 		return each(func(i int) error { return r.w.wipeNode(ctx, i) })
 	case LoseLedger:
 		return each(func(i int) error { return r.w.loseLedger(ctx, i) })
+	case LoseShares:
+		return each(func(i int) error { return r.w.loseShares(ctx, i) })
 	case Partition:
 		r.w.partitionNodes(nodes)
 	case Heal:

@@ -93,6 +93,16 @@ const intruded = quiet + "adversaries: [{kind: intruder}]\n"
 // cheated is quiet with those who want something for nothing.
 const cheated = quiet + "adversaries: [{kind: hoarder}, {kind: swindler}, {kind: freeloader}]\n"
 
+// misdealt is intruded with a node that lies when the key for policies is made.
+func misdealt(kind string) string {
+	return quiet + "adversaries: [{kind: intruder}, {kind: " + kind + "}]\n"
+}
+
+// bereft is intruded with nodes that lose their shares of that key.
+func bereft(nodes string) string {
+	return intruded + "events:\n  - {at: 12s, do: lose-shares, nodes: [" + nodes + "]}\n"
+}
+
 // bugs are those that have to be found.
 var bugs = []plantedBug{
 	{"a node reports the shards that it gained without having moved or sought anything", []edit{
@@ -229,6 +239,18 @@ var bugs = []plantedBug{
 	{"nodes believe the size that an order names", []edit{
 		{"node/custody/orders.go", "ok && ordered != size {", "ok && ordered > size {"},
 	}, cheated},
+	{"deals count without a right proof", []edit{
+		{"access/keygen/deal.go", "if !b.Unproven && !d.isProven(proof, b.Session, dealer) {", "if b.Unproven && len(proof) > 0 {"},
+	}, misdealt("key-borrower")},
+	{"nodes dispute with a message that the ledger refuses", []edit{
+		{"node/keyholder/ceremony.go", "ledger.AccuseDealers{", "ledger.CheckShares{"},
+	}, misdealt("key-spoiler")},
+	{"a holder that has lost its shares waits for the next committee", []edit{
+		{"committee/ledger/tx_next_key.go", "c.Urgent = true", "c.Urgent = false"},
+	}, bereft("1")},
+	{"a dead key stays the network's", []edit{
+		{"committee/ledger/roll_call.go", "x.retireKey(false)", "_ = dead"},
+	}, bereft("1, 2")},
 	{"nodes do not look whether a release was announced", []edit{
 		{"node/keyholder/decide.go", "if ledger.ReadAuditLevel(state, id) != ledger.LevelStrict {", "if ledger.ReadAuditLevel(state, id) != ledger.LevelOfNetwork {"},
 	}, intruded},

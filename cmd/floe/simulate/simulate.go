@@ -82,8 +82,9 @@ A file has these keys. Each may be left out:
     - {at: 30s, do: region-loss, region: eu-west, for: 1m}
     - {at: 40s, do: crowd, count: 20, for: 30s}
 
-Events do stop, crash, start, wipe, lose-ledger, corrupt, partition, join, leave (to
-nodes: [1, 2], or pick: one or faulty, which are as many as the network bears), heal,
+Events do stop, crash, start, wipe, lose-ledger, lose-shares (of the key for
+policies), corrupt, partition, join, leave (to nodes: [1, 2], or pick: one or faulty,
+which are as many as the network bears), heal,
 region-loss, region-back, upgrade (members vote for the next version of the ledger's
 rules: "rules: 2" begins with an earlier one) and crowd: clients that all read what was
 stored last. Regions are

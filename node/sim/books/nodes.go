@@ -75,10 +75,13 @@ func (x *txExecution) doNodes(m ledger.Message) ledger.Code {
 		return x.noteShown(m)
 	case ledger.ProposeParams, ledger.VoteUpgrade, ledger.UpdateProtocol, ledger.AnnounceDenyList, ledger.UpdateDenyList, ledger.DeleteDenied:
 		x.blind = true // they move no FROST, and the ledger reports what follows from them
-	case ledger.JoinCeremony, ledger.DealShares, ledger.CheckShares, ledger.ConfirmKey, ledger.AccuseDealers,
-		ledger.JoinResharing, ledger.DealResharing, ledger.CheckResharing, ledger.ConfirmResharing, ledger.ReportReleases,
-		ledger.ForKey, ledger.ShowShares, ledger.ReportLostShares, ledger.VoteNextKey:
+	case ledger.JoinCeremony, ledger.DealShares, ledger.CheckShares, ledger.ConfirmKey,
+		ledger.JoinResharing, ledger.DealResharing, ledger.ConfirmResharing, ledger.ReportReleases,
+		ledger.ShowShares, ledger.ReportLostShares, ledger.VoteNextKey:
 		x.blind = true // likewise
+	case ledger.AccuseDealers, ledger.CheckResharing, ledger.ForKey:
+		x.blind = true
+		x.fineKeyFaults()
 	case ledger.ReportKeyLie:
 		x.blind = true // the books do not check the proof
 		x.burnStake(m.Node, keyLieFine, math.MaxUint64, x.epoch)
@@ -86,6 +89,17 @@ func (x *txExecution) doNodes(m ledger.Message) ledger.Code {
 		return x.doStakes(m)
 	}
 	return ledger.CodeOK
+}
+
+// fineKeyFaults takes the fine from the nodes that the ledger has found guilty in a dispute. The books do not judge that.
+func (x *txExecution) fineKeyFaults() {
+	for _, e := range x.events {
+		v, _ := e.Parse()
+		if p, ok := v.(ledger.NodePenalized); ok && p.Fault == ledger.FaultKeyShare {
+			x.burnStake(p.Node, keyLieFine, math.MaxUint64, x.epoch)
+		}
+	}
+	x.events = nil
 }
 
 // checkNodeAccount refuses a sender that is not the account of the node.

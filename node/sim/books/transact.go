@@ -20,7 +20,8 @@ type txExecution struct {
 	sent   bool                          // it has sent FROST to an account
 	opened []ledger.Address              // accounts that had nothing, and got FROST
 	parts  parts
-	blind  bool // it has a message that the books do not check
+	events []ledger.Event // that the ledger reports for it
+	blind  bool           // it has a message that the books do not check
 }
 
 // unjudged are refusals whose reasons the books cannot check.
@@ -41,7 +42,7 @@ func (b *Books) executeTx(tx []byte, r ledger.TxResult) {
 		}
 		return
 	}
-	x := &txExecution{Books: b, sender: s.Sender(), hash: ledger.TxHash(tx)}
+	x := &txExecution{Books: b, sender: s.Sender(), hash: ledger.TxHash(tx), events: r.Events}
 	a := b.accounts.get(x.sender)
 	if !hasPaidFee(s, r) {
 		switch {
