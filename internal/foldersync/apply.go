@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 
@@ -32,6 +33,7 @@ type folderChange struct {
 
 	staged map[*node]string // where the files of moves wait, by their sources
 	failed map[string]bool  // paths at and below which nothing more is done
+	bin    string           // the folder for files that it discards; "": none yet
 
 	opening sync.Mutex      // guards opened
 	opened  map[string]bool // folders whose names or metadata change; true: they get the bucket's metadata
@@ -164,14 +166,10 @@ func (c *folderChange) setAside(n *node) error {
 }
 
 func (c *folderChange) discard(n *node) error {
-	c.openFolder("")
-	kept := joinPath(RemovedFolder+"/"+c.began.Format(nameTime), n.path)
-	if _, err := c.root.Lstat(nameOnDisk(kept)); err == nil { // from another run in the same second
-		kept = conflictName(kept, c.began, func(path string) bool {
-			_, err := c.root.Lstat(nameOnDisk(path))
-			return err == nil
-		})
+	if err := c.makeBin(); err != nil {
+		return err
 	}
+	kept := joinPath(c.bin, n.path)
 	if err := c.root.MkdirAll(nameOnDisk(parentOf(kept)), 0o700); err != nil {
 		return err
 	}
@@ -180,6 +178,28 @@ func (c *folderChange) discard(n *node) error {
 	}
 	c.memory.forget(n.path)
 	c.report.Discarded = append(c.report.Discarded, kept)
+	return nil
+}
+
+// makeBin makes a new folder in RemovedFolder, unless the change has one. An earlier one may have links.
+func (c *folderChange) makeBin() error {
+	c.openFolder("")
+	_ = c.root.Mkdir(RemovedFolder, 0o700) // it may be there
+	if found, err := statItem(c.root, RemovedFolder); found.kind != folder {
+		return cmp.Or(err, errors.New(RemovedFolder+" is no folder, and cannot be made"))
+	}
+	for number := 1; c.bin == ""; number++ {
+		bin := RemovedFolder + "/" + c.began.Format(nameTime)
+		if number > 1 {
+			bin += " " + strconv.Itoa(number)
+		}
+		switch err := c.root.Mkdir(nameOnDisk(bin), 0o700); {
+		case err == nil:
+			c.bin = bin
+		case !errors.Is(err, fs.ErrExist):
+			return err
+		}
+	}
 	return nil
 }
 
