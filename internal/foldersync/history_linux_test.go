@@ -3,6 +3,7 @@ package foldersync
 import (
 	"context"
 	"flag"
+	"fmt"
 	"os"
 	"syscall"
 	"testing"
@@ -35,7 +36,14 @@ func runStep(ctx context.Context, r synctrial.Run, prefix string, remote remoteF
 	if err != nil {
 		return Report{}, err
 	}
-	return p.Run(ctx)
+	before := remote.Tree()
+	report, err := p.Run(ctx)
+	for v := range before.WithPrefix(prefix + "/" + r.Unread + "/") {
+		if _, isKept := remote.Tree().Lookup(v.Path); !isKept {
+			return report, fmt.Errorf("%s was removed although its folder could not be read", v.Path)
+		}
+	}
+	return report, err
 }
 
 // checkOnDisk plays a history on real folders and a bucket in memory.

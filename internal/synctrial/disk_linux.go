@@ -21,6 +21,7 @@ type Run struct {
 	Mode          Mode
 	Dir, StateDir string // Dir is a link to the folder
 	Act           Act    // for Mistyped, DryRun, and Unmounted, which must not be forced
+	Unread        string // a folder that the run cannot read, so that the bucket must keep what is in it; "": none
 	// Moment must be called often, by one goroutine at a time, while no other one changes the folder.
 	Moment func()
 	// Fails returns Outage or FullDisk from the moment on at which these begin, and "" before.
@@ -179,6 +180,8 @@ func (d *Disk) Run(s Step, change func(Step)) (bool, error) {
 	switch {
 	case mustNotChange && !maps.Equal(before, after):
 		return false, fmt.Errorf("the run has changed the folder from\n%v\nto\n%v", before, after)
+	case s.Act != Busy && gainsExcluded(before, after):
+		return false, fmt.Errorf("the run has written what is excluded: %v", after)
 	case s.Act == Mistyped && err == nil:
 		return false, errors.New("a source that is not there is no error")
 	case s.Act == Killed, s.Act == Outage, s.Act == Mistyped, s.Act == Unmounted:
@@ -187,6 +190,20 @@ func (d *Disk) Run(s Step, change func(Step)) (bool, error) {
 		return false, errors.New("the run has left something out")
 	}
 	return hasChanged, err
+}
+
+// gainsExcluded reports whether a folder has got a content at a path that is excluded.
+func gainsExcluded(before, after map[string]Entry) bool {
+	had := map[int]bool{-1: true}
+	for _, e := range before {
+		had[e.Content] = true
+	}
+	for path, e := range after {
+		if strings.Contains(path, "/"+Excluded) && !had[e.Content] {
+			return true
+		}
+	}
+	return false
 }
 
 // prepare brings about the mishap of a step that lasts for the whole run, and returns the function that ends it.
@@ -214,6 +231,7 @@ func (d *Disk) prepare(s Step, r *Run) (undo func() error, err error) {
 	case Unreadable: // root can read any folder, but nobody these patterns
 		if e, ok := d.List(s.Machine)[s.Path]; ok && e.Content < 0 {
 			patterns := filepath.Join(dir, s.Path, ".floeignore")
+			r.Unread = s.Path
 			return func() error { return removeMoved(dir, ".floeignore") }, os.WriteFile(patterns, []byte("["), 0o600)
 		}
 	default:
