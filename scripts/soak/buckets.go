@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"os"
+	"strings"
 )
 
 // bucketScenario stands for floe simulate buckets where a scenario is expected.
@@ -30,6 +32,39 @@ func (s *soak) runBuckets(ctx context.Context, first uint64, seeds int) error {
 		}
 		total += operations
 		log.Printf("%s, %v; %d operations in %d seeds so far", r.verdict(), r.took, total, n+1)
+	}
+	return nil
+}
+
+// findBucketBugs plants each bug of buckets and tries seeds until it is found.
+func (s *soak) findBucketBugs(ctx context.Context, only string, seeds int) error {
+	root, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	missed := 0
+	for _, b := range bucketBugs {
+		if !strings.Contains(b.name, only) {
+			continue
+		}
+		overlay, err := b.writeOverlay(root, s.dir)
+		if err != nil {
+			return err
+		}
+		binary, err := s.build(ctx, "floe-bug", overlay)
+		if err != nil {
+			return fmt.Errorf("build %q: %w", b.name, err)
+		}
+		found, err := s.tryBug(ctx, &b, binary, b.scenario, seeds)
+		if err != nil {
+			return err
+		}
+		if !found {
+			missed++
+		}
+	}
+	if missed > 0 {
+		return fmt.Errorf("%d bugs of buckets were not found: %w", missed, errFailed)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@
 //
 // # How bugs are planted
 //
-// A bug replaces a text in one of the sources (bugs.go). soak builds a binary with the bug through an overlay of
+// A bug replaces a text in one of the sources (bugs.go, bucket_bugs.go). soak builds a binary with the bug through an overlay of
 // the go command. So no source changes, and no bug can get into the product.
 package main
 
@@ -49,7 +49,7 @@ func main() {
 	duration := flag.Duration("for", time.Hour, "how long random scenarios are run")
 	seed := flag.Uint64("seed", 0, "of the first random scenario or bucket; the others follow (default: any)")
 	shipped := flag.Bool("shipped", false, "run the scenarios that come with floe")
-	buckets := flag.Bool("buckets", false, "compare buckets with their model")
+	buckets := flag.Bool("buckets", false, "compare buckets with their model; with -bugs: plant only the bugs of buckets")
 	bugs := flag.Bool("bugs", false, "plant bugs and see that they are found")
 	only := flag.String("only", "", "with -bugs or -shipped: run only what has this name")
 	seeds := flag.Int("seeds", 20, "with -bugs, -buckets and -shipped: how many seeds to try")
@@ -64,8 +64,10 @@ func main() {
 	var err error
 	if s.dir, err = os.MkdirTemp("", "floe-soak-"); err == nil {
 		switch {
+		case *bugs && *buckets:
+			err = s.findBucketBugs(ctx, *only, *seeds)
 		case *bugs:
-			err = s.findBugs(ctx, *only, *seeds)
+			err = errors.Join(s.findBugs(ctx, *only, *seeds), s.findBucketBugs(ctx, *only, *seeds))
 		case *buckets:
 			err = s.runBuckets(ctx, *seed, *seeds)
 		case *shipped:
