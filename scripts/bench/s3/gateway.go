@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -36,14 +37,15 @@ type gateway struct {
 	process *exec.Cmd // nil: the gateway of the network
 }
 
-// start starts a gateway with a directory of its own, and waits until it serves.
-func (b *bench) start(ctx context.Context, dir string) (*gateway, error) {
+// start starts a gateway with a directory of its own, and more flags, and waits until it serves.
+func (b *bench) start(ctx context.Context, dir string, flags ...string) (*gateway, error) {
 	id, secret, err := b.net.S3Key()
 	if err != nil {
 		return nil, err
 	}
 	g := &gateway{id: id, secret: secret}
 	g.process = exec.CommandContext(ctx, b.program, "s3", "--json", "--bind-address", "127.0.0.1:0", "--state-dir", filepath.Join(dir, "state"), "--epochs", "2")
+	g.process.Args = append(g.process.Args, flags...)
 	g.process.Env = b.environment(dir)
 	g.process.Stderr = os.Stderr
 	out, err := g.process.StdoutPipe()
@@ -74,12 +76,26 @@ func (g *gateway) kill() error {
 	return err
 }
 
+// statusError is an answer that is no success.
+type statusError struct {
+	status int
+	text   string
+}
+
+func (e *statusError) Error() string { return e.text }
+
 // send sends a request, and returns the body of the answer unless to is set.
 func (g *gateway) send(ctx context.Context, method, path string, body []byte, to io.Writer) ([]byte, error) {
+	return g.sendWith(ctx, method, path, nil, body, to)
+}
+
+// sendWith is send with headers.
+func (g *gateway) sendWith(ctx context.Context, method, path string, header http.Header, body []byte, to io.Writer) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, g.url+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
+	maps.Copy(r.Header, header)
 	hash := sigv4.Unsigned
 	if len(body) < mib {
 		sum := sha256.Sum256(body)
@@ -99,7 +115,7 @@ func (g *gateway) send(ctx context.Context, method, path string, body []byte, to
 		return nil, err
 	}
 	if w.StatusCode/100 != 2 {
-		return nil, fmt.Errorf("%s %s: %d %s", method, path, w.StatusCode, answer.String())
+		return nil, &statusError{w.StatusCode, fmt.Sprintf("%s %s: %d %s", method, path, w.StatusCode, answer.String())}
 	}
 	return answer.Bytes(), nil
 }

@@ -26,6 +26,7 @@ const (
 type plan struct {
 	nodes, shards                           int
 	files, objects, kills, writers, buckets int
+	overwrites, restic, changes, races      int
 	speed, large                            int64
 	dir, program                            string
 }
@@ -43,10 +44,24 @@ func Run(ctx context.Context, args []string) error {
 	f.IntVar(&p.buckets, "buckets", 10, "buckets that each of them makes meanwhile")
 	f.Int64Var(&p.speed, "speed", 128*mib, "bytes of an object that is stored and read, against /v1/blobs; 0 leaves it out")
 	f.Int64Var(&p.large, "large", 0, "bytes of an object in parts during which the gateway's memory is taken, such as 4294967296; 0 leaves it out")
+	f.IntVar(&p.overwrites, "overwrites", 0, "how often one object is stored before its bucket is cleaned, such as 1700; 0 leaves it out")
+	f.IntVar(&p.restic, "restic", 0, "rounds in which restic replaces its data and prunes, such as 6; 0 leaves it out")
+	f.IntVar(&p.changes, "changes", 0, "changes of ten objects each behind a bucket that is listed and written, such as 10000; 0 leaves it out")
+	f.IntVar(&p.races, "races", 0, "races of three gateways for one key, such as 1000; 0 leaves it out")
+	only := f.Bool("only", false, "leave out the measurements whose flags are not given")
 	f.StringVar(&p.dir, "dir", os.TempDir(), "directory on a disk with room for it")
 	f.StringVar(&p.program, "floe", "", "the program floe (default: built from this tree)")
 	if err := f.Parse(args); err != nil {
 		return err
+	}
+	if *only {
+		given := map[string]bool{}
+		f.Visit(func(x *flag.Flag) { given[x.Name] = true })
+		for _, name := range []string{"files", "objects", "kills", "writers", "speed"} {
+			if !given[name] {
+				_ = f.Set(name, "0") // these flags are numbers
+			}
+		}
 	}
 	return p.run(ctx)
 }
@@ -82,6 +97,10 @@ func (p plan) run(ctx context.Context) (err error) {
 		{p.kills > 0, b.measureKills},
 		{p.writers > 0, b.measureWriters},
 		{p.large > 0, b.measureMemory},
+		{p.overwrites > 0, b.measureOverwrites},
+		{p.restic > 0, b.measureRestic},
+		{p.races > 0, b.measureRaces},
+		{p.changes > 0, b.measureAge},
 	} {
 		if !step.wanted {
 			continue
