@@ -110,7 +110,7 @@ func (add *folderAdder) readArguments(args []string) (err error) {
 	}
 	p, err := parseBucketPath(withColon(args[1]))
 	if err == nil && p.owner != "" {
-		return cli.WrongUsage(errors.New("floe folder is for your own buckets"), "floe sync --watch follows one of another account")
+		return cli.WrongUsage(errors.New("only your own buckets can be added"), "floe sync --watch follows one of another account")
 	}
 	f.Bucket, f.Prefix = p.bucket, p.path
 	return err

@@ -283,7 +283,7 @@ func isEmptyFolder(t *tree.Tree, path string) bool {
 func deletedAt(t *tree.Tree, p bucketPath, deep bool) ([]listedFile, error) {
 	found, err := filesAt(deletedFrom(t), p, deep)
 	if err != nil && len(entriesAt(t, p)) > 0 {
-		return []listedFile{}, nil //nolint:nilerr // the place is there, and has lost nothing
+		return []listedFile{}, nil // the place is there, and has lost nothing
 	}
 	return found, err
 }
