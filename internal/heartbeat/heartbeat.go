@@ -5,7 +5,11 @@
 // background do not.
 package heartbeat
 
-import "sync/atomic"
+import (
+	"io"
+	"slices"
+	"sync/atomic"
+)
 
 var beats atomic.Int64
 
@@ -22,4 +26,23 @@ type Writer struct{}
 func (Writer) Write(b []byte) (int, error) {
 	Beat()
 	return len(b), nil
+}
+
+// Through returns a writer that beats while w takes bytes, however slowly, as a player at the end of a pipe does.
+func Through(w io.Writer) io.Writer { return beatingWriter{w} }
+
+type beatingWriter struct{ to io.Writer }
+
+// Write implements [io.Writer].
+func (w beatingWriter) Write(b []byte) (written int, err error) {
+	const pieceSize = 256 << 10
+	for piece := range slices.Chunk(b, pieceSize) {
+		n, err := w.to.Write(piece)
+		written += n
+		if err != nil {
+			return written, err
+		}
+		Beat()
+	}
+	return written, nil
 }

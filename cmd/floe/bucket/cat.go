@@ -10,6 +10,7 @@ import (
 
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/connect"
+	"github.com/floe-storage/floe/internal/heartbeat"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/bucket/tree"
 )
@@ -45,7 +46,7 @@ Examples:
 				if err != nil {
 					return err
 				}
-				_, err = c.WriteTo(ctx, a.Out, 0, c.Size())
+				_, err = c.WriteTo(ctx, heartbeat.Through(a.Out), 0, c.Size())
 				return err
 			})
 		},

@@ -75,7 +75,8 @@ Examples:
 // of a file's name.
 func refuseOtherBucket(ctx context.Context, a *cli.App, b *bucket.Bucket, target string) error {
 	name, _, hasColon := strings.Cut(target, ":")
-	if !hasColon || name == b.Name() || bucket.CheckName(name) != nil {
+	couldBeBucket := hasColon && bucket.CheckName(name) == nil
+	if !couldBeBucket || name == b.Name() {
 		return nil
 	}
 	cfg, err := connect.BucketConfig(a, &connect.Flags{}, "")

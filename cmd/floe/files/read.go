@@ -12,6 +12,7 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/connect"
 	"github.com/floe-storage/floe/cmd/floe/resolve"
+	"github.com/floe-storage/floe/internal/heartbeat"
 	"github.com/floe-storage/floe/node/client"
 	"github.com/floe-storage/floe/p2p/tracing"
 	"github.com/floe-storage/floe/shard"
@@ -148,7 +149,7 @@ func readBlob(ctx context.Context, a *cli.App, net *connect.Flags, what readRequ
 		return err
 	}
 	if out == nil && !a.JSON {
-		_, err := what.copyWanted(ctx, a.Out, from)
+		_, err := what.copyWanted(ctx, heartbeat.Through(a.Out), from)
 		return err
 	}
 	report := readReport{BlobID: id, Out: what.out}
