@@ -100,7 +100,7 @@ func (s *simulation) judge(ctx context.Context, op *operation, callErr error) er
 	case isViolation(callErr):
 		return callErr
 	case callErr != nil && op.harmed:
-		return nil
+		return nil //nolint:nilerr // the harm explains the error
 	case callErr != nil && (op.excuses == nil || !op.excuses(callErr)):
 		return violation(ruleRefused, "%s %s: %v", op.kind, op.detail, callErr)
 	case callErr != nil && op.hasLanded():

@@ -16,11 +16,11 @@ var plannedHistories = flag.Uint64("plans", 3000, "number of random histories fo
 
 // mapWorld has folders and a bucket as maps, and carries plans out on them.
 type mapWorld struct {
-	modes    []synctrial.Mode
-	folders  []map[string]item
-	bases    []map[string]base
-	bucket   map[string]item // the paths of folders end with a slash
-	copies   int
+	modes   []synctrial.Mode
+	folders []map[string]item
+	bases   []map[string]base
+	bucket  map[string]item // the paths of folders end with a slash
+	copies  int
 }
 
 func newMapWorld(modes []synctrial.Mode) *mapWorld {
@@ -61,18 +61,18 @@ func (w *mapWorld) Change(s synctrial.Step) (written, destroyed []int) {
 		}
 	}
 	leaf := item{kind: file, size: int64(s.Number), modified: now.modified, mode: tree.ModeOf(0o644), hash: [32]byte{1, byte(s.Number), byte(s.Number >> 8)}}
-	switch old := f[s.Path]; {
-	case s.Act == synctrial.MakeDir:
+	switch old := f[s.Path]; s.Act {
+	case synctrial.MakeDir:
 		makeFolders(s.Path)
-	case s.Act == synctrial.Remove:
+	case synctrial.Remove:
 		moveAll(f, s.Path, "")
-	case s.Act == synctrial.Move:
+	case synctrial.Move:
 		if old.kind != absent && !isAtOrBelow(s.To, s.Path) && !isAtOrBelow(s.Path, s.To) {
 			moveAll(f, s.To, "")
 			makeFolders(parentOf(s.To))
 			moveAll(f, s.Path, s.To)
 		}
-	case s.Act == synctrial.Chmod:
+	case synctrial.Chmod:
 		if old.kind != absent {
 			old.mode = tree.ModeOf(0o600) + tree.Mode(s.Number%3)
 			f[s.Path] = old

@@ -226,7 +226,9 @@ func (d *Disk) prepare(s Step, r *Run) (undo func() error, err error) {
 	case Unmounted: // a run may fill the empty folder, and remember that
 		r.StateDir += "-unmounted"
 		_ = os.CopyFS(r.StateDir, os.DirFS(dir+"-state")) // there may be none
-		return func() error { return errors.Join(os.RemoveAll(r.StateDir), os.RemoveAll(dir), os.Rename(dir+"-away", dir)) },
+		return func() error {
+				return errors.Join(os.RemoveAll(r.StateDir), os.RemoveAll(dir), os.Rename(dir+"-away", dir))
+			},
 			errors.Join(os.Rename(dir, dir+"-away"), os.Mkdir(dir, 0o755))
 	case Unreadable: // root can read any folder, but nobody these patterns
 		if e, ok := d.List(s.Machine)[s.Path]; ok && e.Content < 0 {
@@ -248,6 +250,7 @@ func removeMoved(dir, name string) error {
 		return err
 	})
 }
+
 // hasHole reports whether a file that is mostly a hole takes less room than its size.
 func hasHole(info fs.FileInfo) bool {
 	const block = 512

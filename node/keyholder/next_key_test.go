@@ -332,7 +332,7 @@ func TestLongNodeThatDealsAWrongShareLosesStakeAndStopsNoKey(t *testing.T) {
 	var paid []bool
 	for b := range w.chain.Events(t.Context(), 1) {
 		for _, e := range b.Events {
-			v, _ := e.Event.Parse()
+			v, _ := e.Parse()
 			if p, ok := v.(ledger.NodePenalized); ok && p.Fault == ledger.FaultKeyShare {
 				paid = append(paid, p.Node == ledger.NodeIDOf(liar.BLSKey) && p.Amount > 0)
 			}
