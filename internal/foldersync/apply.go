@@ -257,6 +257,7 @@ func (c *folderChange) noteWritten(n *node, hash [32]byte) error {
 	}
 	// Whoever has written to it since has given it a new time, unless the one that it has got is as new.
 	isOld := c.began.Sub(n.remote.modified.toTime()).Abs() > coarsestTick
+	now.isMounted = n.local.isMounted
 	now.hash, now.isRacy = hash, now.kind == file && (now.modified != n.remote.modified || now.size != n.remote.size || !isOld)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -329,6 +330,7 @@ func (c *folderChange) write(ctx context.Context, op *operation, told func(int64
 	}
 	c.openFolder(parentOf(n.path))
 	v, _ := c.tree.Lookup(n.stored)
+	v.Mode = n.remote.mode
 	part := partName(n.path, n.remote.hash)
 	if staged, ok := c.staged[op.from]; ok {
 		_ = c.root.Rename(staged, nameOnDisk(part)) // otherwise it is fetched
@@ -391,6 +393,9 @@ func (c *folderChange) closeFolder(n *node, takesRemote bool) error {
 		wanted = n.remote
 	} else if n.remote.kind != folder || n.remote.isImplied && c.pair.cfg.Direction == Down {
 		wanted.modified = now.modified
+	}
+	if n.path == "" && !c.isNew { // the user's own folder is opened to nobody else
+		wanted.mode &^= 0o077 &^ now.mode
 	}
 	if !wanted.isImplied && wanted.kind == folder {
 		err := applyMetadata(c.root, n.path, &wanted, &now)

@@ -18,8 +18,12 @@ import (
 	"github.com/floe-storage/floe/node/bucket/tree"
 )
 
-// hashesAtOnce is how many files are hashed concurrently.
-const hashesAtOnce = 4
+const (
+	// hashesAtOnce is how many files are hashed concurrently.
+	hashesAtOnce = 4
+	// writableByOthers are the permissions that another account's bucket cannot give to anything on this machine.
+	writableByOthers = 0o022
+)
 
 // patternsIn returns the patterns for what is in a folder, which only the bucket may have.
 func (s *pass) patternsIn(folder string) ignore.Rules {
@@ -101,6 +105,11 @@ func (s *pass) addBucket() {
 	for path, scanned := range s.skipped {
 		if n := s.nodes[path]; n != nil {
 			n.local, n.holdsOthers = scanned.item, scanned.holdsOthers
+		}
+	}
+	if !s.pair.remote.Own() {
+		for _, n := range s.nodes {
+			n.remote.mode &^= writableByOthers
 		}
 	}
 }

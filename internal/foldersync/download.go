@@ -36,6 +36,9 @@ func WriteFile(ctx context.Context, b *bucket.Bucket, v tree.Version, path strin
 	if was.kind == folder || was.kind == unknown {
 		return fmt.Errorf("%s is there, and is no file", path)
 	}
+	if !b.Own() {
+		v.Mode &^= writableByOthers
+	}
 	d := download{root: root, remote: bucketFolder{b}, version: v, part: partName(name, remoteItem(&v.Entry).hash), told: told}
 	if _, err := d.fetch(ctx, &was); err != nil {
 		return err

@@ -17,7 +17,9 @@ import (
 
 // fakeBucket is a bucket in memory. It records each entry by itself, in the order that a real one would rarely have.
 type fakeBucket struct {
-	isOld bool // it has format 1
+	isOld     bool // it has format 1
+	isShared  bool
+	isForeign bool
 
 	mu       sync.Mutex
 	tree     *tree.Tree
@@ -74,6 +76,8 @@ func (m *fakeMachine) Refresh(ctx context.Context) error {
 
 func (m *fakeMachine) Tree() *tree.Tree   { return m.seen }
 func (m *fakeMachine) Height() uint64     { return m.seenAt }
+func (m *fakeMachine) Own() bool          { return !m.isForeign }
+func (m *fakeMachine) hasReaders() bool   { return m.isShared }
 func (m *fakeMachine) keepsFolders() bool { return !m.isOld }
 
 func (m *fakeMachine) StoredPath(path string) string {

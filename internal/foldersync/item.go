@@ -36,6 +36,7 @@ type item struct {
 	executable bool
 	isImplied  bool // a folder of the bucket that has no entry, and so neither time nor mode
 	isRacy     bool // it has changed so lately that another change might leave the same stamp
+	isMounted  bool // a folder on this machine that is on another file system than the one above it
 	mode       tree.Mode
 	size       int64
 	modified   instant

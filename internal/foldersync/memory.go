@@ -20,10 +20,10 @@ import (
 // The memory of a pair is a file that can be deleted at any time:
 //
 //	01 ‖ u64 height ‖ ULEB count ‖ (text path ‖ item ‖ item)… ‖ u32 CRC-32 of all before
-//	item  u8 kind ‖ 3 bool ‖ u16 mode ‖ u64 size ‖ i64 seconds ‖ u32 nanoseconds ‖ 32 bytes hash ‖ i64 changed ‖ u64 inode
+//	item  u8 kind ‖ 4 bool ‖ u16 mode ‖ u64 size ‖ i64 seconds ‖ u32 nanoseconds ‖ 32 bytes hash ‖ i64 changed ‖ u64 inode
 const (
 	memoryFormat = 1
-	itemSize     = 1 + 3 + 2 + 8 + 8 + 4 + 32 + 8 + 8
+	itemSize     = 1 + 4 + 2 + 8 + 8 + 4 + 32 + 8 + 8
 	lockPause    = 100 * time.Millisecond
 )
 
@@ -138,6 +138,7 @@ func (i *item) encode(e *bcs.Encoder) {
 	e.Bool(i.executable)
 	e.Bool(i.isImplied)
 	e.Bool(i.isRacy)
+	e.Bool(i.isMounted)
 	e.U16(uint16(i.mode))
 	e.U64(uint64(i.size))
 	e.U64(uint64(i.modified.seconds))
@@ -148,7 +149,7 @@ func (i *item) encode(e *bcs.Encoder) {
 }
 
 func decodeItem(d *bcs.Decoder) (i item) {
-	i.kind, i.executable, i.isImplied, i.isRacy = itemKind(d.Variant(int(unknown))), d.Bool(), d.Bool(), d.Bool()
+	i.kind, i.executable, i.isImplied, i.isRacy, i.isMounted = itemKind(d.Variant(int(unknown))), d.Bool(), d.Bool(), d.Bool(), d.Bool()
 	i.mode, i.size, i.modified = tree.Mode(d.U16()), int64(d.U64()), instant{int64(d.U64()), int32(d.U32())}
 	d.Fixed(i.hash[:])
 	i.stamp = stamp{int64(d.U64()), d.U64()}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -38,6 +39,8 @@ type Config struct {
 	Exclude, Include []string // patterns: see package ignore
 	// OwnFolders are folders that this program writes to while it runs. They are left out, as StateDir is.
 	OwnFolders []string
+	// KeysDir is the folder with the keys of accounts. It is left out if others could read or change it, or a run remove it.
+	KeysDir string
 	// StateDir is the folder that remembers what was in step. "": that is remembered only as long as the Pair.
 	StateDir string
 	// WritesAtOnce is how many files are fetched at a time. 0: 8.
@@ -51,6 +54,9 @@ type Config struct {
 
 // ErrNoSource says that the side from which files are to come is missing, or is no folder. It matches [fs.ErrNotExist].
 var ErrNoSource error = noSourceError{}
+
+// ErrUnmounted says that a folder was the top of a file system when it was last in step, and is none now.
+var ErrUnmounted = errors.New("its disk is not mounted; if that is gone for good, run floe sync once with --force")
 
 type noSourceError struct{}
 
@@ -72,6 +78,8 @@ type Report struct {
 	Planned   []Step   // of a dry run
 	// LostFolders counts the empty folders that a bucket of format 1 cannot keep.
 	LostFolders int
+	// SkippedKeys is the path of Config.KeysDir if that is in the folder, and was left out.
+	SkippedKeys string
 	// IsUnavailable says that a file was left out because the network has not delivered it.
 	IsUnavailable bool
 }
@@ -95,12 +103,15 @@ type remoteFolder interface {
 	Refresh(context.Context) error
 	Tree() *tree.Tree
 	Height() uint64
+	Own() bool
 	StoredPath(path string) string
 	Put(ctx context.Context, uploads []bucket.Upload, progress func(done, all int64)) (*bucket.Result, error)
 	Cost(ctx context.Context, uploads []bucket.Upload) (*bucket.Result, error)
 	Move(ctx context.Context, paths map[string]string) (*bucket.Result, error)
 
 	keepsFolders() bool
+	// hasReaders reports whether anybody but the owner can read the bucket.
+	hasReaders() bool
 	// writeContent writes the content of a version from an offset on.
 	writeContent(ctx context.Context, v tree.Version, from int64, w io.Writer) error
 }
@@ -108,6 +119,11 @@ type remoteFolder interface {
 type bucketFolder struct{ *bucket.Bucket }
 
 func (b bucketFolder) keepsFolders() bool { return b.Standing() == bucket.Signed }
+
+func (b bucketFolder) hasReaders() bool {
+	_, hasPolicy := b.Policy()
+	return b.Public() || hasPolicy || len(b.Readers()) > 0
+}
 
 func (b bucketFolder) writeContent(ctx context.Context, v tree.Version, from int64, w io.Writer) error {
 	c, err := b.Content(ctx, v)
@@ -145,7 +161,19 @@ func openPair(cfg Config, remote remoteFolder, pool [32]byte) (*Pair, error) {
 		return nil, err
 	}
 	cfg.Prefix = strings.TrimSuffix(cfg.Prefix, "/")
-	return &Pair{cfg: cfg, remote: remote, patterns: patterns, memory: newMemory(cfg.StateDir, cfg.Dir, pool, cfg.Prefix)}, nil
+	stateDir := cfg.StateDir
+	if cfg.At != nil { // what comes back is a change of the folder; as a base, the next run would take it away again
+		stateDir = ""
+	}
+	return &Pair{cfg: cfg, remote: remote, patterns: patterns, memory: newMemory(stateDir, cfg.Dir, pool, cfg.Prefix)}, nil
+}
+
+// Forget deletes what earlier pairs of the same two folders have saved. A first run in both directions then removes nothing.
+func (p *Pair) Forget() error {
+	if err := os.Remove(p.memory.file); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // maxPasses is how many passes a run has at most.
@@ -154,7 +182,7 @@ const maxPasses = 4
 // Run brings the pair in step once. The report counts even with an error. A file that cannot be read or written is no error:
 // the report names it, and the others are done.
 //
-// Errors: [ErrNoSource], *[RemovalError], and the bucket's.
+// Errors: [ErrNoSource], [ErrUnmounted], *[RemovalError], and the bucket's.
 func (p *Pair) Run(ctx context.Context) (Report, error) {
 	var all Report
 	for number := 1; ; number++ {

@@ -22,7 +22,7 @@ import (
 var (
 	// errChanged says that something in the folder is no longer as the pass saw it.
 	errChanged = errors.New("it has changed meanwhile")
-	// errOutrun says the same of the bucket.
+	// errOutrun says that something in the bucket is no longer as the pass saw it.
 	errOutrun = fmt.Errorf("%w: other machines change the same files at the moment", client.ErrUnavailable)
 )
 
@@ -142,15 +142,42 @@ func (s *pass) openFolder() (err error) {
 }
 
 func (s *pass) findOwnFolders() {
-	for _, dir := range append([]string{s.pair.cfg.StateDir}, s.pair.cfg.OwnFolders...) {
-		dir, err := filepath.EvalSymlinks(dir)
-		if err != nil || !filepath.IsAbs(dir) {
-			continue
-		}
-		if path, err := filepath.Rel(s.dir, dir); err == nil && filepath.IsLocal(path) && path != "." {
-			s.ownFolders, s.ownPaths = append(s.ownFolders, dir), append(s.ownPaths, filepath.ToSlash(path))
-		}
+	cfg := &s.pair.cfg
+	for _, dir := range append([]string{cfg.StateDir}, cfg.OwnFolders...) {
+		s.skipOwnFolder(dir)
 	}
+	if s.endangersKeys() {
+		s.report.SkippedKeys = s.skipOwnFolder(cfg.KeysDir)
+	}
+}
+
+// endangersKeys reports whether a pass could show keys to others, take them from others, or remove them. A copy in the bucket
+// does not save a key that is needed to read it.
+func (s *pass) endangersKeys() bool {
+	cfg, remote := &s.pair.cfg, s.pair.remote
+	switch cfg.Direction {
+	case Up:
+		return remote.hasReaders()
+	case Down:
+		return cfg.Delete || !remote.Own()
+	default:
+		return true
+	}
+}
+
+// skipOwnFolder leaves out a folder on the disk, and returns its path. That is "" if it is not below the pair's.
+func (s *pass) skipOwnFolder(dir string) string {
+	dir, err := filepath.EvalSymlinks(dir)
+	if err != nil || !filepath.IsAbs(dir) {
+		return ""
+	}
+	path, err := filepath.Rel(s.dir, dir)
+	if err != nil || !filepath.IsLocal(path) || path == "." {
+		return ""
+	}
+	path = filepath.ToSlash(path)
+	s.ownFolders, s.ownPaths = append(s.ownFolders, dir), append(s.ownPaths, path)
+	return path
 }
 
 // compare puts the three trees over each other.
@@ -163,11 +190,32 @@ func (s *pass) compare(ctx context.Context) error {
 	}
 	s.addBases()
 	s.addBucket()
+	if err := s.checkMounts(); err != nil {
+		return err
+	}
 	if err := s.hashFiles(ctx); err != nil {
 		return err
 	}
 	if s.pair.cfg.Direction == Down {
 		s.markSaved()
+	}
+	return nil
+}
+
+// checkMounts loses sight of the folders at which a disk is missing, if the pass may remove files. At the top, that is an error.
+func (s *pass) checkMounts() error {
+	cfg := &s.pair.cfg
+	if mayRemove := cfg.Direction == Both || cfg.Delete; !mayRemove || cfg.Force {
+		return nil
+	}
+	for _, n := range s.nodes {
+		if !n.base.local.isMounted || n.local.isMounted || n.local.kind == unknown {
+			continue
+		}
+		if n.path == "" {
+			return fmt.Errorf("%s: %w", cfg.Dir, ErrUnmounted)
+		}
+		s.loseSight(n, ErrUnmounted)
 	}
 	return nil
 }

@@ -26,6 +26,7 @@ type listedName struct {
 
 // listing is what a folder on this machine has.
 type listing struct {
+	info     fs.FileInfo
 	self     item
 	names    []listedName
 	patterns []byte // of its IgnoreFile
@@ -45,7 +46,12 @@ func readListing(dir string, usesPatterns bool) (*listing, error) {
 		return nil, err
 	}
 	now := time.Now()
-	l := &listing{self: localItem(info, now), names: make([]listedName, len(entries))}
+	l := &listing{info: info, self: localItem(info, now), names: make([]listedName, len(entries))}
+	above, err := os.Lstat(filepath.Dir(dir))
+	if err != nil {
+		return nil, err
+	}
+	l.self.isMounted = deviceOf(info) != deviceOf(above)
 	for i, e := range entries {
 		l.names[i] = readName(filepath.Join(dir, e.Name()), now)
 		if e.Name() == IgnoreFile && usesPatterns {
@@ -55,6 +61,12 @@ func readListing(dir string, usesPatterns bool) (*listing, error) {
 		}
 	}
 	return l, nil
+}
+
+// isOf reports whether a name still leads to the folder that was listed. No notification says that a disk has come or gone.
+func (l *listing) isOf(dir string) bool {
+	info, err := os.Lstat(dir)
+	return err == nil && os.SameFile(info, l.info)
 }
 
 func readName(path string, now time.Time) listedName {
@@ -128,7 +140,7 @@ type scannedFolder struct {
 func (s *pass) listFolder(path string) (*listing, error) {
 	s.pair.showProgress("scan", 0, 0)
 	w := s.pair.watcher
-	if l := w.knownListing(path); l != nil {
+	if l := w.knownListing(path); l != nil && l.isOf(s.pathOnDisk(path)) {
 		return l, nil
 	}
 	w.watch(s.dir, path)

@@ -22,6 +22,15 @@ func stampOf(info fs.FileInfo) stamp {
 	return stamp{changed: changeTime(s), inode: s.Ino}
 }
 
+// deviceOf returns a number for the file system that something is on.
+func deviceOf(info fs.FileInfo) uint64 {
+	s, ok := info.Sys().(*syscall.Stat_t)
+	if !ok {
+		return 0
+	}
+	return uint64(s.Dev) //nolint:unconvert // its type differs between systems
+}
+
 // setTime sets when something in a folder was modified. It follows no link, and takes any year.
 func setTime(root *os.Root, path string, modified time.Time, _ bool) error {
 	dir, err := root.Open(nameOnDisk(parentOf(path)))

@@ -1,7 +1,8 @@
 // Package ignore decides which files patterns leave out. Patterns mean what they mean in a .gitignore file.
 //
-// Besides, a pattern from the command line can have alternatives in braces, and one that includes takes a file back even
-// from a folder that is excluded. Patterns and names are compared in one Unicode form.
+// Besides, a pattern from the command line can have alternatives in braces, and matches at any depth unless it begins with a
+// slash. One that includes takes a file back even from a folder that is excluded. Patterns and names are compared in one
+// Unicode form.
 //
 // # Sources
 //
@@ -89,6 +90,9 @@ func parseFlags(texts []string) (all []pattern, err error) {
 	for i, text := range texts {
 		if all[i], err = parsePattern(text, ""); err != nil {
 			return nil, err
+		}
+		if all[i].isAnchored && !strings.HasPrefix(strings.TrimPrefix(text, "!"), "/") { // scripts rely on it to keep files secret
+			all[i].glob = "**/" + all[i].glob
 		}
 	}
 	return all, nil

@@ -95,3 +95,13 @@ func TestPatternsThatMatchNothingAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestFlagMatchesAtAnyDepth(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string][2]bool{".ssh/*": {true, true}, ".ssh/id": {true, true}, "/.ssh/*": {true, false}} {
+		r, err := New([]string{text}, nil)
+		if got := [2]bool{skips(r, ".ssh/id"), skips(r, "ann/.ssh/id")}; err != nil || got != want {
+			t.Errorf("%q leaves out at the top and below: got %v, %v, want %v", text, got, err, want)
+		}
+	}
+}

@@ -125,6 +125,7 @@ func (c *copyCommand) copyUp(ctx context.Context, a *cli.App, b *bucket.Bucket, 
 		return err
 	}
 	for _, cfg := range folders {
+		cfg.KeysDir = keysDir(a)
 		r, err := runPair(ctx, a, cfg)
 		if err != nil {
 			return err
@@ -262,7 +263,7 @@ func (c *copyCommand) fetchFolder(ctx context.Context, a *cli.App, b *bucket.Buc
 	if c.version > 1 {
 		return cli.WrongUsage(fmt.Errorf("%v is a folder, and --version is for files", p), "--at copies a folder as it was at a time")
 	}
-	cfg := foldersync.Config{Dir: to, Bucket: b, Prefix: p.path, Direction: foldersync.Down, At: files, IsCopy: true}
+	cfg := foldersync.Config{Dir: to, Bucket: b, Prefix: p.path, Direction: foldersync.Down, At: files, IsCopy: true, KeysDir: keysDir(a)}
 	r, err := runPair(ctx, a, cfg)
 	if err == nil {
 		err = tellSynced(a, &cfg, &r)

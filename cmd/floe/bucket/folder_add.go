@@ -18,6 +18,7 @@ import (
 	"github.com/floe-storage/floe/cmd/floe/cli"
 	"github.com/floe-storage/floe/cmd/floe/config"
 	"github.com/floe-storage/floe/cmd/floe/connect"
+	"github.com/floe-storage/floe/internal/foldersync"
 	"github.com/floe-storage/floe/internal/heartbeat"
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/client"
@@ -213,7 +214,19 @@ func (add *folderAdder) prepareBucket(ctx context.Context, s *client.Session) er
 			return err
 		}
 	}
+	if err := add.forgetEarlierRuns(b); err != nil {
+		return err
+	}
 	return tellLife(ctx, a, b)
+}
+
+// forgetEarlierRuns keeps what was removed on one side while the folder was not on the list from being removed on the other.
+func (add *folderAdder) forgetEarlierRuns(b *bucket.Bucket) error {
+	pair, err := foldersync.Open(foldersync.Config{Dir: add.folder.Dir, Bucket: b, Prefix: add.folder.Prefix, StateDir: syncStateDir(add.app)})
+	if err != nil {
+		return err
+	}
+	return pair.Forget()
 }
 
 func (add *folderAdder) confirm(ctx context.Context, month uint64, size int64) error {

@@ -295,7 +295,7 @@ func (w *folderWorker) hintFor(err error) string {
 	code, hint := cli.ClassifyError(err)
 	_, isRemoval := errors.AsType[*foldersync.RemovalError](err)
 	switch {
-	case isRemoval:
+	case isRemoval, errors.Is(err, foldersync.ErrUnmounted):
 		return "if that is meant: " + w.forcingCommand()
 	case errors.Is(err, foldersync.ErrNoSource):
 		return "it goes on when that is back, for instance when its disk is mounted"

@@ -21,6 +21,7 @@ type syncCommand struct {
 	net                   connect.Flags
 	cfg                   foldersync.Config
 	at                    atFlag
+	remote                string // the place in the bucket, as it was given
 	both, watch, noExtend bool
 }
 
@@ -93,15 +94,15 @@ func (c *syncCommand) run(ctx context.Context, a *cli.App, source, target string
 	if err := c.checkFlags(isUp); err != nil {
 		return err
 	}
-	remote := source
+	c.remote = source
 	c.cfg.Dir, c.cfg.Direction, c.cfg.MakesDir = target, foldersync.Down, !isUp
 	if isUp {
-		remote, c.cfg.Dir, c.cfg.Direction = target, source, foldersync.Up
+		c.remote, c.cfg.Dir, c.cfg.Direction = target, source, foldersync.Up
 	}
 	if c.both {
 		c.cfg.Direction = foldersync.Both
 	}
-	p, err := parseBucketPath(remote)
+	p, err := parseBucketPath(c.remote)
 	if err != nil {
 		return err
 	}
@@ -138,6 +139,7 @@ func (c *syncCommand) findPlace(ctx context.Context, a *cli.App, b *bucket.Bucke
 		return cli.WithHint(fmt.Errorf("%v: %w", p, foldersync.ErrNoSource), "floe ls "+p.bucket+": shows what there is, and floe cp copies single files")
 	}
 	c.cfg.Bucket, c.cfg.Prefix, c.cfg.StateDir, c.cfg.OwnFolders = b, p.path, syncStateDir(a), ownFolders(a)
+	c.cfg.KeysDir = keysDir(a)
 	return nil
 }
 
@@ -151,7 +153,7 @@ func (c *syncCommand) runOnce(ctx context.Context, a *cli.App) error {
 		r, err = runPair(ctx, a, c.cfg)
 	}
 	if err != nil {
-		return withRemovalHint(err)
+		return c.withHint(err)
 	}
 	if err := tellSynced(a, &c.cfg, &r); err != nil {
 		return err
@@ -159,9 +161,18 @@ func (c *syncCommand) runOnce(ctx context.Context, a *cli.App) error {
 	return exitIfLeftOut(&r)
 }
 
-func withRemovalHint(err error) error {
-	if _, ok := errors.AsType[*foldersync.RemovalError](err); ok {
-		return cli.WrongUsage(err, "is the disk mounted, and the name right? If so, --force removes them")
+// withHint says what to do about a side that is missing, or has lost its files.
+func (c *syncCommand) withHint(err error) error {
+	const isMounted = "is the disk mounted, and the name right? If so, "
+	fetch := fmt.Sprintf("floe sync %s %s fetches the files again", quoteForShell(c.remote), quoteForShell(c.cfg.Dir))
+	removal, isRemoval := errors.AsType[*foldersync.RemovalError](err)
+	switch {
+	case isRemoval && removal.Side == "bucket":
+		return cli.WrongUsage(err, isMounted+fetch+", and --force removes them")
+	case isRemoval:
+		return cli.WrongUsage(err, "is the name right? If so, floe bucket rollback brings them back to the bucket, and --force removes them here")
+	case errors.Is(err, foldersync.ErrNoSource) && c.both && c.cfg.MakesDir:
+		return cli.WithHint(err, isMounted+fetch)
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/floe-storage/floe/cmd/floe/cli"
+	"github.com/floe-storage/floe/cmd/floe/config"
 	"github.com/floe-storage/floe/internal/foldersync"
 )
 
@@ -68,6 +69,15 @@ func ownFolders(a *cli.App) []string {
 	return []string{stateDir(a), userDir(a, "XDG_CACHE_HOME", os.UserCacheDir)}
 }
 
+// keysDir returns the folder with the keys of accounts, or "" if there is none.
+func keysDir(a *cli.App) string {
+	dir, err := config.Dir(a)
+	if err == nil {
+		dir, _ = filepath.Abs(dir)
+	}
+	return dir
+}
+
 // runPair runs a pair once, shows its progress, and names what it has left out or moved aside.
 func runPair(ctx context.Context, a *cli.App, cfg foldersync.Config) (foldersync.Report, error) {
 	progress := a.NewProgress()
@@ -97,6 +107,9 @@ func tellDetails(a *cli.App, cfg *foldersync.Config, r *foldersync.Report) {
 	}
 	if len(r.Discarded) > 0 {
 		a.PrintNotice("%s that the bucket has never had: moved to %s", cli.FormatCount(len(r.Discarded), "file"), filepath.Join(cfg.Dir, foldersync.RemovedFolder))
+	}
+	if r.SkippedKeys != "" {
+		a.PrintNotice("%s is left out, because it has the keys of your accounts", cli.QuoteUnprintable(r.SkippedKeys))
 	}
 	if r.LostFolders > 0 {
 		a.PrintNotice("%s not kept, and no modes, until floe bucket adopt %s", cli.FormatCount(r.LostFolders, "empty folder"), cfg.Bucket.Name())
@@ -177,7 +190,7 @@ func (w *watchPrinter) tell(r foldersync.Report, err error) {
 		return wasSaid
 	})
 	if w.hasRun {
-		news.LostFolders = 0
+		news.LostFolders, news.SkippedKeys = 0, ""
 	}
 	tellDetails(w.app, w.cfg, &news)
 	trouble := ""
