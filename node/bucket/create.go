@@ -9,6 +9,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/floe-storage/floe/committee"
+	"github.com/floe-storage/floe/committee/ledger"
 	"github.com/floe-storage/floe/node/client"
 )
 
@@ -83,10 +84,20 @@ func create(ctx context.Context, s *client.Session, name string, opt CreateOptio
 	empty := b.snapshot()
 	cost, err := b.writeAnchor(ctx, &empty, b.about)
 	if err != nil {
+		destroyUnused(ctx, s, b.pool.ID)
 		return nil, 0, err
 	}
 	made, err := settleName(ctx, s, name, b.pool.ID, cfg)
 	return made, price + sent.Fee + cost, err
+}
+
+// destroyUnused tries to destroy a pool that has got no anchor, even if ctx has ended. No list shows such a pool, and the network
+// may go on renewing it. The ledger refuses if the anchor has arrived after all.
+func destroyUnused(ctx context.Context, s *client.Session, pool committee.ObjectID) {
+	const patience = 5 * time.Second
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	defer cancel()
+	_, _ = s.Wallet.Send(ctx, ledger.DestroyPool{Pool: ledger.Object(pool)}) // the caller has an error to report
 }
 
 // settleName returns the new bucket in a pool. If another machine has made a bucket with the same name at the same time, the

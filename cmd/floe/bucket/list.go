@@ -102,7 +102,7 @@ func printBucketsAndOthers(ctx context.Context, a *cli.App, s *client.Session, a
 	}
 	for _, r := range reports {
 		if r.Contested {
-			a.PrintNotice("several buckets are called %s; if this one is the right one: floe bucket adopt %v", r.Name, r.Pool)
+			a.PrintNotice("several buckets are called %s; if this one is the right one: floe bucket adopt %v; if that is refused, add --name OTHER", r.Name, r.Pool)
 		}
 	}
 	if len(all) == 0 {
