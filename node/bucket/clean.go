@@ -180,12 +180,16 @@ func (c *cleaning) pinAnchor(ctx context.Context, now *bucketState) error {
 
 // isWorthWriting reports whether a checkpoint drops or moves anything, or replaces more blobs than it adds.
 func (c *cleaning) isWorthWriting(now *bucketState, next *tree.Checkpoint, packs []shard.BlobID) bool {
-	versions := 0
+	versions, usage := 0, now.tree.Usage()
 	for i := range next.Records {
-		versions += len(next.Records[i].Changes.Entries)
+		for _, x := range next.Records[i].Changes.Entries {
+			if !x.IsAmendment() {
+				versions++
+			}
+		}
 	}
 	gained := len(next.Spare) - len(slices.DeleteFunc(slices.Clone(now.checkpoint.spare), func(id shard.BlobID) bool { return !c.objects[id].isCertified() }))
-	return versions < now.tree.Usage().Versions || len(packs) > 0 || gained > 1 || c.bucket.isCheckpointDue(now)
+	return versions < usage.Versions || !usage.FirstDropped.IsZero() || len(packs) > 0 || gained > 1 || c.bucket.isCheckpointDue(now)
 }
 
 // findSpare returns the blobs that the bucket has needed until now, and no longer needs with the next checkpoint. Parts come

@@ -24,7 +24,7 @@ type bucketDescription struct {
 	keys      []*age.X25519Identity
 	policy    *bucketPolicy // nil: none; otherwise its readers see the description, but not the keys
 	retention time.Duration
-	settings  []string // lines that this program does not know
+	settings  []string // lines of settings, and lines that this program does not know
 
 	recipient string
 	pool      committee.ObjectID

@@ -24,6 +24,7 @@ import (
 //	# reader: age1…             for each reader besides the owner
 //	# policy: 0x…               the policy whose readers can open the bucket, if it has one
 //	# keep: 720h0m0s            the retention of earlier versions, unless they are kept for ever
+//	# setting KEY: …            for each setting of a program, see setting.go
 //	# …                         settings of later programs, which this one keeps
 //	# recipient: age1…          of the newest key
 //	# pool: 0x…

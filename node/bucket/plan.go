@@ -86,6 +86,9 @@ func (p *changePlan) resolvePaths(now *bucketState) error {
 	for i := range p.uploads {
 		u := &p.uploads[i]
 		u.Path, u.Normalized = now.resolvePath(u.Path)
+		if err := now.checkAmendable(); err != nil && u.IsAmendment() {
+			return err
+		}
 		if taken[u.Path] {
 			return fmt.Errorf("two files are called %q; letters with accents may be written differently", u.Path)
 		}
@@ -124,10 +127,12 @@ func storableEntry(x tree.Entry, about *bucketDescription) tree.Entry {
 		return tree.Entry{Path: x.Path, Kind: x.Kind, Normalized: x.Normalized, Extras: x.Extras, Modified: x.Modified, Target: x.Target}
 	case tree.Folder:
 		return tree.Entry{Path: x.Path, Kind: x.Kind, Extras: x.Extras, Modified: x.Modified, Mode: x.Mode}
+	case tree.Drop, tree.Note:
+		return tree.Entry{Path: x.Path, Kind: x.Kind, Extras: x.Extras, Amends: x.Amends, Properties: x.Properties}
 	case tree.Removed:
 		return tree.Entry{Path: x.Path, Kind: x.Kind, Normalized: x.Normalized, Extras: x.Extras}
 	default:
-		x.Target = ""
+		x.Target, x.Amends = "", nil
 		return x
 	}
 }
@@ -137,7 +142,7 @@ func storableEntry(x tree.Entry, about *bucketDescription) tree.Entry {
 func (p *changePlan) sortUploads(now *tree.Tree, since time.Time, isKept func(tree.Version) bool) {
 	fresh := map[[32]byte]*pendingContent{}
 	for _, u := range p.uploads {
-		if old, ok := lookUp(now, u.Path); ok && !u.isMoved && old.Equal(&u.Entry) && isKept(old) || !ok && u.Kind == tree.Removed {
+		if u.isRecorded(now, isKept) {
 			p.result.Same++
 			continue
 		}
@@ -165,6 +170,16 @@ func (p *changePlan) sortUploads(now *tree.Tree, since time.Time, isKept func(tr
 	p.contents = slices.SortedFunc(maps.Values(fresh), func(x, y *pendingContent) int {
 		return cmp.Or(cmp.Compare(y.size, x.size), cmp.Compare(x.entries[0].Path, y.entries[0].Path))
 	})
+}
+
+// isRecorded reports whether storing the upload would change nothing.
+func (u *Upload) isRecorded(now *tree.Tree, isKept func(tree.Version) bool) bool {
+	old, ok := lookUp(now, u.Path)
+	if !ok && u.Kind == tree.Removed {
+		old, ok = now.Latest(u.Path)
+		return u.After.IsZero() || ok && !old.Written.Before(u.After)
+	}
+	return ok && !u.isMoved && old.Equal(&u.Entry) && isKept(old) && !old.Written.Before(u.After)
 }
 
 // without returns the uploads of the plan that have none of the paths.

@@ -37,6 +37,9 @@ type Upload struct {
 	// another machine may have changed the path, and the file is stored only if it still holds. Before version 8 of the
 	// ledger's rules, a change by another machine in the last moment goes unnoticed.
 	If func(now tree.Version, there bool) error
+	// After makes the upload a new version even if the path has the same one, or a removal even if it has no file, unless
+	// that was written after this time. Zero: such an upload changes nothing.
+	After time.Time
 	// Skip lets [Bucket.Put] store the other files if this one cannot be read, or changes meanwhile. It is called with the
 	// reason, and may be called for several files at a time. nil: the whole call fails.
 	Skip func(why error)

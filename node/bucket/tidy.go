@@ -19,7 +19,8 @@ const (
 	// expansion is about how many encoded bytes a byte takes.
 	expansion = 4.5
 
-	tidyPause    = time.Second // at least, between two runs in the background
+	dropPause    = 10 * time.Minute // after a version is dropped, because more may follow
+	tidyPause    = time.Second      // at least, between two runs in the background
 	failurePause = time.Minute
 	tidyTimeout  = time.Hour
 )
@@ -45,20 +46,28 @@ func (b *Bucket) isCheckpointDue(now *bucketState) bool {
 func (b *Bucket) planTidying(now *bucketState) (plan cleanPlan, due time.Time, ok bool) {
 	keep, usage := now.about.retention, now.tree.Usage()
 	hasRetention := keep != KeepForever
-	plan.onlyCheckpoint = !hasRetention
+	// Under a policy, a checkpoint shows today's readers the names of earlier days, and hides them from earlier readers.
+	mayCheckpoint := now.hasCheckpoints() && (hasRetention || now.about.policy == nil)
+	hasDropped := mayCheckpoint && !usage.FirstDropped.IsZero()
+	plan.onlyCheckpoint = !hasRetention && !hasDropped
 	if hasRetention {
 		plan.Before = time.Now().Add(-keep)
 	}
-	// Under a policy, a checkpoint shows today's readers the names of earlier days, and hides them from earlier readers.
-	if now.hasCheckpoints() && b.isCheckpointDue(now) && (hasRetention || now.about.policy == nil) {
+	if mayCheckpoint && b.isCheckpointDue(now) {
 		return plan, time.Time{}, true
 	}
-	if !hasRetention || usage.FirstReplaced.IsZero() {
+	unwanted := usage.Dropped
+	if hasRetention && !usage.FirstReplaced.IsZero() {
+		due, unwanted = usage.FirstReplaced.Add(keep).Add(keep/wasteShare), unwanted+usage.Earlier
+	}
+	if soon := usage.FirstDropped.Add(dropPause); hasDropped && (due.IsZero() || soon.Before(due)) {
+		due, unwanted = soon, usage.Dropped
+	}
+	if due.IsZero() {
 		return plan, due, false
 	}
-	due = usage.FirstReplaced.Add(keep).Add(keep / wasteShare)
 	perBlob := float64(now.anchor.encoded) // what the smallest blob takes, about
-	waste := float64(usage.Earlier)*expansion + float64(now.tail.blobs)*perBlob
+	waste := float64(unwanted)*expansion + float64(now.tail.blobs)*perBlob
 	if waste*wasteShare < float64(now.pool.Used) {
 		due = due.Add(overdueTime)
 	}

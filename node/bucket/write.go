@@ -233,7 +233,7 @@ func (w *bucketWrite) groupForQuilts(contents []*pendingContent, loose []tree.En
 
 // entrySize estimates how many bytes an entry takes.
 func entrySize(e tree.Entry) int64 {
-	n := entryEstimate + len(e.Path) + len(e.Target) + len(e.Type)
+	n := entryEstimate + len(e.Path) + len(e.Target) + len(e.Type) + 16*len(e.Amends)
 	for _, p := range e.Properties {
 		n += len(p.Key) + len(p.Value)
 	}

@@ -26,7 +26,7 @@ type Checkpoint struct {
 // a time, removals before that time that hide nothing, and earlier versions in blobs for which isKept returns false.
 func (t *Tree) Checkpoint(before time.Time, isKept func(shard.BlobID) bool) *Checkpoint {
 	kept := map[*Record][]Entry{}
-	cleaned := t.Cleaned()
+	cleaned := max(t.Cleaned(), t.lastDrop)
 	var versions []*history
 	for latest := range t.histories() {
 		versions = append(versions[:0], latest)
@@ -43,6 +43,9 @@ func (t *Tree) Checkpoint(before time.Time, isKept func(shard.BlobID) bool) *Che
 		}
 		for _, h := range versions {
 			kept[h.record] = append(kept[h.record], h.version().Entry)
+			if h.note != nil {
+				kept[h.note.record] = append(kept[h.note.record], *h.note.entry)
+			}
 		}
 	}
 	c := &Checkpoint{Sequence: t.sequence, Cleaned: cleaned}
@@ -70,9 +73,15 @@ func (c *Checkpoint) Files() iter.Seq[*Entry] {
 	}
 }
 
-// Contents yields the blob and the SHA-256 of the content of each present or earlier file.
+// Contents yields the blob and the SHA-256 of the content of each present or earlier file, and of those that were dropped since
+// the checkpoint.
 func (t *Tree) Contents() iter.Seq2[shard.BlobID, [32]byte] {
 	return func(yield func(shard.BlobID, [32]byte) bool) {
+		for h := t.dropped; h != nil; h = h.earlier {
+			if !yield(h.location().Blob, h.entry.Hash) {
+				return
+			}
+		}
 		for latest := range t.histories() {
 			for h := latest; h != nil; h = h.earlier {
 				if h.entry.Kind == File && !yield(h.location().Blob, h.entry.Hash) {

@@ -5,6 +5,8 @@
 //   - path: the name of a file in a bucket, with slashes between folders.
 //   - entry: a statement about one path: a file with its content, a link, a folder, or
 //     that the path is removed.
+//   - amendment: an entry that names versions of its path by their IDs, to drop them
+//     or to give one a note. A checkpoint has the notes of its versions, and no drops.
 //   - changes: entries that were written together.
 //   - record: changes, with the blob that carries them and the height at which the
 //     ledger certified that blob.
@@ -27,6 +29,7 @@
 //	link        modified ‖ text target
 //	folder      modified
 //	removed     nothing
+//	amendment   ULEB count ‖ 16 bytes version ID… ‖ ULEB count ‖ (text key ‖ text value)…
 //	modified    i64 seconds since 1970 ‖ u32 nanoseconds
 //	location    32 bytes blob ID, zero for the blob that carries the changes ‖ text patch, empty for the whole blob
 //	checkpoint  02 ‖ u64 height ‖ u64 sequence ‖ u64 cleaned height ‖ ULEB count ‖ 32 bytes spare blob ID…
@@ -39,7 +42,7 @@
 //
 // The format grows by new kinds and by tagged fields: see [Extra]. What a program does not know, it keeps or refuses.
 //
-// Format 1 begins with 01. It has no writer, signatures, folders, modes, tagged fields or flag "normalized": all its paths
+// Format 1 begins with 01. It has no writer, signatures, folders, amendments, modes, tagged fields or flag "normalized": all its paths
 // are in Unicode's form NFC. Its "modified" is nanoseconds since 1970.
 //
 // # Invariants

@@ -62,17 +62,19 @@ func (x *Entry) encodeStatement(e *bcs.Encoder, signed bool) {
 		writeModified(e, x.Modified, signed)
 		e.Bool(x.Executable)
 		e.String(x.Type)
-		e.Count(len(x.Properties))
-		for _, p := range x.Properties {
-			e.String(p.Key)
-			e.String(p.Value)
-		}
+		writeProperties(e, x.Properties)
 		e.Fixed(x.Hash[:])
 	case Link:
 		writeModified(e, x.Modified, signed)
 		e.String(x.Target)
 	case Folder:
 		writeModified(e, x.Modified, signed)
+	case Drop, Note:
+		e.Count(len(x.Amends))
+		for _, id := range x.Amends {
+			e.Fixed(id[:])
+		}
+		writeProperties(e, x.Properties)
 	default: // a removed path has no more fields
 	}
 	if !signed {
@@ -83,6 +85,14 @@ func (x *Entry) encodeStatement(e *bcs.Encoder, signed bool) {
 	for _, extra := range x.Extras {
 		e.U16(extra.Tag)
 		e.Bytes([]byte(extra.Value))
+	}
+}
+
+func writeProperties(e *bcs.Encoder, properties []Property) {
+	e.Count(len(properties))
+	for _, p := range properties {
+		e.String(p.Key)
+		e.String(p.Value)
 	}
 }
 
@@ -189,6 +199,8 @@ func (d *changesDecoder) readEntry(x *Entry) {
 		x.Target = d.readText(MaxTarget)
 	case Folder:
 		x.Modified = d.readModified()
+	case Drop, Note:
+		d.readAmendment(x)
 	case Removed: // it has no more fields
 	default:
 		d.failAsNewer()
@@ -215,13 +227,28 @@ func (d *changesDecoder) readFile(x *Entry) {
 	x.Modified = d.readModified()
 	x.Executable = d.Bool()
 	x.Type = d.readText(MaxType)
+	d.readProperties(x)
+	d.Fixed(x.Hash[:])
+}
+
+func (d *changesDecoder) readAmendment(x *Entry) {
+	x.Amends = make([][16]byte, d.Count(MaxAmended, 16))
+	for i := range x.Amends {
+		d.Fixed(x.Amends[i][:])
+	}
+	d.readProperties(x)
+	if !d.signed || x.Check() != nil {
+		d.Fail("an amendment is not possible")
+	}
+}
+
+func (d *changesDecoder) readProperties(x *Entry) {
 	if n := d.Count(MaxProperties, 2); n > 0 {
 		x.Properties = make([]Property, n)
 	}
 	for i := range x.Properties {
 		x.Properties[i] = Property{d.readText(MaxProperty), d.readText(MaxProperty)}
 	}
-	d.Fixed(x.Hash[:])
 }
 
 func (d *changesDecoder) readModified() time.Time {

@@ -19,6 +19,7 @@ const (
 	MaxType       = 255     // bytes of a content type
 	MaxProperties = 64
 	MaxProperty   = 2048 // bytes of a key or value
+	MaxAmended    = 1024 // versions that a Drop names
 	MaxExtras     = 16
 	MaxExtra      = 4096     // bytes of a value
 	MaxChanges    = 64 << 20 // bytes of the changes of one blob
@@ -41,6 +42,10 @@ const (
 	// Folder keeps a folder with its time and mode, even if it is empty. Its path ends with a slash, also when it is removed.
 	// A slash alone is the bucket's own folder. Only [Tree.Folders] and [Tree.LookupFolder] return it. Format 1 does not have it.
 	Folder
+	// Drop deletes versions of its path for good. If the latest is among them, an earlier one takes its place.
+	Drop
+	// Note gives one version of its path properties that can change, without a new version: see [Version.Note].
+	Note
 	kinds
 )
 
@@ -79,10 +84,11 @@ type Entry struct {
 	Size       int64 // of the content, in bytes; of a File
 	Executable bool
 	Type       string     // content type, "" if unknown; of a File
-	Properties []Property // in the order of their keys; of a File
+	Properties []Property // in the order of their keys; of a File or Note
 	Hash       [32]byte   // SHA-256 of the content; of a File
 	Content    Location   // of a File
 	Target     string     // of a Link
+	Amends     [][16]byte // IDs of versions; of a Drop or Note
 	// Normalized says that the path was brought into Unicode's form NFC when it was stored, as format 1 does. The entry
 	// then answers to every form of its path.
 	Normalized bool
@@ -103,7 +109,8 @@ type Changes struct {
 // Equal reports whether two entries of a path are the same for readers, wherever their contents are.
 func (x *Entry) Equal(o *Entry) bool {
 	return x.Kind == o.Kind && x.Hash == o.Hash && x.Size == o.Size && x.Target == o.Target && x.Type == o.Type && x.Executable == o.Executable &&
-		x.Mode == o.Mode && x.Modified.Equal(o.Modified) && slices.Equal(x.Properties, o.Properties) && slices.Equal(x.Extras, o.Extras)
+		x.Mode == o.Mode && x.Modified.Equal(o.Modified) && slices.Equal(x.Properties, o.Properties) && slices.Equal(x.Extras, o.Extras) &&
+		slices.Equal(x.Amends, o.Amends)
 }
 
 // isOfFolder reports whether the entry keeps or removes a folder.
@@ -132,6 +139,8 @@ func (x *Entry) Check() error {
 	switch {
 	case x.Kind >= kinds:
 		return fmt.Errorf("%s: there is no kind %d", x.Path, x.Kind)
+	case x.Kind == Drop && (len(x.Amends) == 0 || len(x.Amends) > MaxAmended), x.Kind == Note && len(x.Amends) != 1:
+		return fmt.Errorf("%s: an entry of kind %d cannot be about %d versions", x.Path, x.Kind, len(x.Amends))
 	case x.Kind == Link && (x.Target == "" || len(x.Target) > MaxTarget || !utf8.ValidString(x.Target)):
 		return fmt.Errorf("%s: the target of a link must be UTF-8 text of 1 to %d bytes", x.Path, MaxTarget)
 	case !utf8.ValidString(x.Type):

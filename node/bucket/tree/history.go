@@ -61,7 +61,7 @@ func (t *Tree) History() (all []Change) {
 		c := &all[len(all)-1]
 		for i := range r.Changes.Entries {
 			switch x := &r.Changes.Entries[i]; {
-			case x.isOfFolder():
+			case x.isOfFolder(), x.IsAmendment():
 			case x.Kind == Removed:
 				c.Removed++
 			default:

@@ -41,6 +41,7 @@ type Version struct {
 	Height   uint64    // at which it was first certified
 	Writer   [32]byte  // see Changes
 	Sequence uint64    // see Changes
+	Note     *Entry    // the latest entry of the kind Note about the version; nil: none. Do not modify it.
 }
 
 // history is a version of a path, and those before it. Trees share it, so it never changes.
@@ -48,12 +49,16 @@ type history struct {
 	entry   *Entry
 	record  *Record
 	earlier *history // nil: there are none
+	note    *history // see Version
 }
 
 func (h *history) version() Version {
 	c := &h.record.Changes
 	v := Version{Entry: *h.entry, Written: c.Time, Height: h.record.Height, Writer: c.Writer, Sequence: c.Sequence}
 	v.Content = h.location()
+	if h.note != nil {
+		v.Note = h.note.entry
+	}
 	return v
 }
 
@@ -77,6 +82,7 @@ type storedContent struct {
 	hash     [32]byte
 	file     *history  // the latest that has it
 	present  int       // files that have it now
+	versions int       // present and earlier files that have it
 	replaced time.Time // when a file that had it was last replaced
 }
 
@@ -94,6 +100,10 @@ type Usage struct {
 	Versions int   // present and earlier ones, and removals
 	// FirstReplaced is when the oldest earlier version was replaced or removed; zero: there is none.
 	FirstReplaced time.Time
+	// Dropped is the bytes of the contents that only dropped versions have, and FirstDropped is when the first version was
+	// dropped. Both count since the checkpoint.
+	Dropped      int64
+	FirstDropped time.Time
 }
 
 // Tree is the files of a bucket, with their earlier versions.
@@ -104,8 +114,10 @@ type Tree struct {
 	contents *btree.BTreeG[storedContent]
 	blobs    *btree.BTreeG[shard.BlobID] // of the records
 	records  *recordList
-	sequence uint64 // the highest so far
-	cleaned  uint64 // as the checkpoint says
+	dropped  *history // the files of all paths that were dropped since the checkpoint
+	sequence uint64   // the highest so far
+	cleaned  uint64   // as the checkpoint says
+	lastDrop uint64   // the height at which a version was last dropped, since the checkpoint
 	usage    Usage
 
 	fromCheckpoint bool
@@ -135,6 +147,7 @@ func (t *Tree) With(records []Record) *Tree {
 	t.cloning.Lock()
 	next := &Tree{
 		all: t.all.Clone(), present: t.present.Clone(), folders: t.folders.Clone(), contents: t.contents.Clone(), blobs: t.blobs.Clone(),
+		dropped: t.dropped, lastDrop: t.lastDrop,
 		records: t.records, sequence: t.sequence, cleaned: t.cleaned, usage: t.usage, fromCheckpoint: t.fromCheckpoint,
 	}
 	t.cloning.Unlock()
@@ -163,6 +176,10 @@ func (t *Tree) apply(records []*Record) *Tree {
 }
 
 func (t *Tree) addVersion(h *history) {
+	if h.entry.IsAmendment() {
+		t.amend(h)
+		return
+	}
 	item, written := pathItem{h.entry.Path, h}, h.record.Changes.Time
 	t.usage.Versions++
 	t.countContent(h, +1, written)
@@ -194,7 +211,7 @@ func (t *Tree) countContent(h *history, change int, at time.Time) {
 		*t.bytesLike(c) -= c.file.entry.Size
 	}
 	if change > 0 {
-		c.hash, c.file = h.entry.Hash, h
+		c.hash, c.file, c.versions = h.entry.Hash, h, c.versions+1
 	} else {
 		c.replaced = at
 	}
