@@ -5,8 +5,10 @@ import (
 	"context"
 	"encoding/xml"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net/http"
 	"os"
 	"strconv"
@@ -49,10 +51,8 @@ func (q *request) answerError(err error) {
 		q.gateway.log.WarnContext(q.Context(), "request failed", "request", q.id, "method", q.Method, "path", q.URL.Path, "err", err)
 	}
 	h := q.w.Header()
-	for _, name := range []string{"ETag", "Last-Modified", "Cache-Control", "Content-Encoding", "Content-Length", "Accept-Ranges"} {
-		if e.Status != http.StatusNotModified && !q.begun {
-			h.Del(name)
-		}
+	if !q.begun {
+		dropObjectHeaders(h, e.Status)
 	}
 	if e.Status == http.StatusServiceUnavailable {
 		h.Set("Retry-After", "1")
@@ -71,6 +71,27 @@ func (q *request) answerError(err error) {
 		text = nil
 	}
 	q.writeXML(e.Status, text)
+}
+
+// dropObjectHeaders removes the headers that describe an object from the answer with an error.
+func dropObjectHeaders(h http.Header, status int) {
+	unwanted := "content-type content-length content-encoding content-language content-disposition accept-ranges " +
+		"x-amz-meta- x-amz-checksum- x-amz-mp-parts-count x-amz-website-redirect-location"
+	if status != http.StatusNotModified { // which renews what a cache has
+		unwanted += " etag cache-control expires"
+	}
+	if status != http.StatusNotModified && status != http.StatusMethodNotAllowed { // a delete marker has a date
+		unwanted += " last-modified"
+	}
+	if status != http.StatusRequestedRangeNotSatisfiable {
+		unwanted += " content-range"
+	}
+	maps.DeleteFunc(h, func(name string, _ []string) bool { return hasName(unwanted, strings.ToLower(name)) })
+}
+
+// newError returns an error that only one place has.
+func newError(status int, code, format string, args ...any) *s3error.Error {
+	return &s3error.Error{Code: code, Message: fmt.Sprintf(format, args...), Status: status}
 }
 
 // lingerSize is how much of an unwanted body is read. Clients that send more see the connection end.
@@ -100,6 +121,10 @@ func toS3Error(err error) *s3error.Error {
 		return s3error.ErrNoSuchBucket
 	case errors.Is(err, bucket.ErrContested), errors.Is(err, bucket.ErrHandedOver), errors.Is(err, tree.ErrNewer):
 		return &s3error.Error{Code: "InvalidBucketState", Message: err.Error(), Status: http.StatusConflict}
+	case errors.Is(err, bucket.ErrUnsigned):
+		return newError(http.StatusConflict, "InvalidBucketState", "This needs a later format: %v with floe bucket adopt.", err)
+	case errors.Is(err, bucket.ErrOldRules):
+		return s3error.NotImplemented("This is not possible yet: %v.", err)
 	case errors.As(err, &short) && short.Code == ledger.CodePoolChanged:
 		return s3error.ErrSlowDown
 	case errors.Is(err, bucket.ErrEnded):

@@ -222,8 +222,8 @@ func (c *limitedContent) Close() error {
 	return c.ReadCloser.Close()
 }
 
-// storeUpload stores a change of an object and returns its cost in FROST.
-func (q *request) storeUpload(b *bucket.Bucket, upload bucket.Upload) (uint64, error) {
+// storeChange stores a change of an object and returns its cost in FROST.
+func (q *request) storeChange(b *bucket.Bucket, upload bucket.Upload) (uint64, error) {
 	g := q.gateway
 	if upload.Size <= smallObject && upload.If == nil {
 		return g.batches.storeInBatch(q.Context(), b, upload)

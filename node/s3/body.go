@@ -245,7 +245,7 @@ func (q *request) expectedMD5() ([]byte, error) {
 	if len(values) == 0 {
 		return nil, nil
 	}
-	sum, err := base64.StdEncoding.Strict().DecodeString(values[0])
+	sum, err := base64.StdEncoding.DecodeString(values[0])
 	if err != nil || len(sum) != md5.Size {
 		return nil, s3error.ErrInvalidDigest.With("Content-MD5", values[0])
 	}

@@ -107,17 +107,16 @@ func (q *request) createBucket() error {
 	if !isBucketName(q.bucket) {
 		return s3error.ErrInvalidBucketName.With("BucketName", q.bucket)
 	}
-	if err := q.refuseOptions(); err != nil {
+	isPublic := q.Header.Get("X-Amz-Acl") == publicRead
+	if err := checkOptions(q.Header, isPublic); err != nil {
 		return err
 	}
 	if strings.EqualFold(q.Header.Get("X-Amz-Bucket-Object-Lock-Enabled"), "true") {
 		return s3error.ErrHeaderNotImplemented.With("Header", "x-amz-bucket-object-lock-enabled")
 	}
-	if q.ContentLength != 0 { // the region in it does not matter
-		var wanted createBucketRequest
-		if err := q.readXML(&wanted); err != nil {
-			return err
-		}
+	tags, err := q.readNewBucket()
+	if err != nil {
+		return err
 	}
 	g := q.gateway
 	network, err := g.cfg.Session.Network(q.Context())
@@ -126,26 +125,52 @@ func (q *request) createBucket() error {
 	}
 	opt := bucket.UsualOptions(network)
 	opt.Epochs, opt.Retention = cmp.Or(g.cfg.Epochs, opt.Epochs), g.cfg.Retention
+	opt.Public = isPublic
 	if !g.cfg.Renew {
 		opt.Monthly = 0
 	}
-	_, err = bucket.Create(q.Context(), g.cfg.Session, q.bucket, opt, g.cfg.Buckets)
+	b, err := bucket.Create(q.Context(), g.cfg.Session, q.bucket, opt, g.cfg.Buckets)
 	if errors.Is(err, bucket.ErrExists) {
 		return s3error.ErrBucketOwned.With("BucketName", q.bucket)
+	}
+	if err == nil && len(tags.Set.Tags) > 0 {
+		err = q.storeSetting(b, taggingSetting, tags)
+		g.buckets.Forget(ledger.Address{}, q.bucket)
 	}
 	if err != nil {
 		return err
 	}
 	q.w.Header().Set("Location", "/"+q.bucket)
+	q.w.Header().Set("X-Amz-Bucket-Arn", "arn:aws:s3:::"+q.bucket)
 	q.w.WriteHeader(http.StatusOK)
 	return nil
 }
 
-// deleteBucket is DELETE of a bucket. Earlier versions of its objects go with it.
+// readNewBucket returns the tags in the request for a new bucket. The region in it does not matter.
+func (q *request) readNewBucket() (*tagging, error) {
+	var wanted createBucketRequest
+	if q.ContentLength != 0 {
+		if err := q.readXML(&wanted); err != nil {
+			return nil, err
+		}
+	}
+	tags := &tagging{}
+	tags.Set.Tags = wanted.Tags
+	return tags, firstError(refuseOthers(wanted.Others), tags.prepare(nil))
+}
+
+// deleteBucket is DELETE of a bucket. Earlier versions that S3 does not show go with it.
 func (q *request) deleteBucket() error {
 	b, err := q.openBucket()
 	if err != nil {
 		return err
+	}
+	if err := b.Refresh(q.Context()); err != nil {
+		return err
+	}
+	if hasVersions(b) {
+		return newError(http.StatusConflict, "BucketNotEmpty", "The bucket you tried to delete is not empty. You must delete all versions in the bucket.").
+			With("BucketName", q.bucket)
 	}
 	err = b.DestroyEmpty(q.Context())
 	if errors.Is(err, bucket.ErrNotEmpty) {

@@ -51,21 +51,22 @@ func (q *request) completeUpload() error {
 	if err != nil {
 		return err
 	}
-	var cost uint64
+	var stored storedObject
 	return q.answerSlowly(func() (any, error) {
 		u.finishing.Lock()
 		defer u.finishing.Unlock()
 		result := store.resultOf(u)
 		if result == nil {
 			var err error
-			if result, cost, err = q.finishUpload(b, u, &wanted, condition); err != nil {
+			if result, err = q.finishUpload(b, u, &wanted, condition); err != nil {
 				return nil, err
 			}
 		}
+		stored = result.stored
 		return &completeUploadResult{
 			Location: q.objectURL(), Bucket: q.bucket, Key: q.key, ETag: result.tag, checksumFields: result.checksum.toFields(),
 		}, nil
-	}, func() { q.writeStored(b, cost) })
+	}, func() { q.writeStored(b, stored) })
 }
 
 // objectURL returns the URL of the object.
@@ -77,28 +78,28 @@ func (q *request) objectURL() string {
 	return scheme + q.Host + sigv4.Encode(q.URL.Path, "/")
 }
 
-// finishUpload stores the object that the parts of an upload make. It also returns the cost.
-func (q *request) finishUpload(b *bucket.Bucket, u *partUpload, wanted *completeUploadRequest, condition func(tree.Version, bool) error) (*finishedParts, uint64, error) {
+// finishUpload stores the object that the parts of an upload make.
+func (q *request) finishUpload(b *bucket.Bucket, u *partUpload, wanted *completeUploadRequest, condition func(tree.Version, bool) error) (*finishedParts, error) {
 	parts, err := q.chooseParts(u, wanted)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	if condition != nil { // rather than read all parts in vain
 		if err := condition(b.Tree().Lookup(u.Entry.Path)); err != nil {
-			return nil, 0, err
+			return nil, err
 		}
 	}
 	c := &joinedParts{dir: filepath.Join(q.gateway.parts.dir, u.ID), parts: parts}
 	entry := u.Entry
 	result, err := q.sumParts(c, u, &entry)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	cost, err := q.storeUpload(b, bucket.Upload{Entry: entry, Hashed: true, Fixed: true, If: condition, Open: c.open})
+	result.stored, err = q.storeObject(b, bucket.Upload{Entry: entry, Hashed: true, Fixed: true, If: condition, Open: c.open})
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	return result, cost, q.gateway.parts.finish(u, result)
+	return result, q.gateway.parts.finish(u, result)
 }
 
 // chooseParts returns the parts that a client wants, in order.
@@ -232,6 +233,9 @@ func (q *request) sumParts(c *joinedParts, u *partUpload, entry *tree.Entry) (*f
 	setProperty(entry, propertyTag, tag)
 	setProperty(entry, propertyParts, formatSizes(sizes))
 	setProperty(entry, propertyChecksum, result.checksum.format())
+	if u.Sum.Algorithm != "" { // else the parts may have different ones
+		setPartSums(entry, c.parts)
+	}
 	result.tag = tagOf(*entry)
 	return result, nil
 }

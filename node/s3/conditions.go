@@ -16,7 +16,7 @@ const copyPrefix = "X-Amz-Copy-Source-"
 func checkConditions(h http.Header, prefix string, v tree.Version) error {
 	tag, written := tagOf(v.Entry), v.Written.Truncate(time.Second)
 	if wanted := h.Get(prefix + "If-Match"); wanted != "" {
-		if !hasTag(wanted, tag) {
+		if !hasStrongTag(wanted, tag) {
 			return s3error.ErrPreconditionFailed.With("Condition", "If-Match")
 		}
 	} else if at, err := http.ParseTime(h.Get(prefix + "If-Unmodified-Since")); err == nil && written.After(at) {
@@ -36,10 +36,19 @@ func checkConditions(h http.Header, prefix string, v tree.Version) error {
 	return nil
 }
 
-// hasTag reports whether a list of entity tags has a tag. Some clients send tags without quotes.
-func hasTag(list, tag string) bool {
+// isRangeCurrent reports whether the range of a request is meant for a version. If not, the client gets all of it.
+func isRangeCurrent(h http.Header, v tree.Version) bool {
+	validator := h.Get("If-Range")
+	return validator == "" || validator == tagOf(v.Entry) || validator == formatModified(v)
+}
+
+// hasTag reports whether a list of entity tags has a tag, or its weak form.
+func hasTag(list, tag string) bool { return hasStrongTag(strings.ReplaceAll(list, "W/", ""), tag) }
+
+// hasStrongTag reports whether a list of entity tags has a tag. Some clients send tags without quotes.
+func hasStrongTag(list, tag string) bool {
 	for got := range strings.SplitSeq(list, ",") {
-		got = strings.TrimPrefix(strings.TrimSpace(got), "W/")
+		got = strings.TrimSpace(got)
 		if got == "*" || strings.Trim(got, `"`) == strings.Trim(tag, `"`) {
 			return true
 		}
@@ -60,7 +69,7 @@ func writeCondition(h http.Header) (func(tree.Version, bool) error, error) {
 		switch {
 		case wanted != "" && !there:
 			return s3error.ErrNoSuchKey
-		case wanted != "" && !hasTag(wanted, tagOf(now.Entry)):
+		case wanted != "" && !hasStrongTag(wanted, tagOf(now.Entry)):
 			return s3error.ErrPreconditionFailed.With("Condition", "If-Match")
 		case unwanted != "" && there:
 			return s3error.ErrPreconditionFailed.With("Condition", "If-None-Match")

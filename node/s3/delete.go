@@ -1,12 +1,112 @@
 package s3
 
 import (
+	"context"
+	"maps"
 	"net/http"
+	"slices"
+	"time"
 
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/bucket/tree"
 	"github.com/floe-storage/floe/node/s3/s3error"
 )
+
+// deletion is what deleting an object, or one version of it, changes in its bucket.
+type deletion struct {
+	result  deletedKey
+	path    string
+	removal *bucket.Upload // nil: a version is deleted for good
+	drops   [][16]byte     // that version and those that it hides, the latest first
+}
+
+// planDeletion returns what deleting an object does. Its condition must hold now.
+func planDeletion(b *bucket.Bucket, periods versioning, o deletedObject) (*deletion, error) {
+	path, err := pathOf(o.Key)
+	if err != nil {
+		return nil, err
+	}
+	condition, err := deleteCondition(o)
+	if err != nil {
+		return nil, err
+	}
+	d := &deletion{result: deletedKey{Key: o.Key, VersionID: o.VersionID}, path: b.StoredPath(path)}
+	if o.VersionID != "" && (periods != nil || o.VersionID != nullVersion) {
+		return d, d.planDrops(b.Tree(), periods, condition)
+	}
+	d.removal = &bucket.Upload{Entry: tree.Entry{Path: d.path, Kind: tree.Removed}, If: condition}
+	if periods != nil {
+		d.removal.After = time.Now()
+	}
+	return d, nil
+}
+
+// planDrops finds the version to delete. It is no error if that is gone already.
+func (d *deletion) planDrops(t *tree.Tree, periods versioning, condition func(tree.Version, bool) error) error {
+	id := d.result.VersionID
+	if err := checkVersionID(id); err != nil {
+		return err
+	}
+	if periods == nil {
+		return s3error.ErrNoSuchVersion
+	}
+	v, ok := periods.find(t, d.path, id)
+	if !ok {
+		return nil
+	}
+	if condition != nil {
+		if err := condition(v, v.Kind != tree.Removed); err != nil {
+			return err
+		}
+	}
+	d.result.DeleteMarker = new(v.Kind == tree.Removed)
+	if v.Kind == tree.Removed {
+		d.result.MarkerID = id
+	}
+	d.path = v.Path
+	if id != nullVersion {
+		d.drops = [][16]byte{v.ID()}
+		return nil
+	}
+	for _, other := range t.Versions(v.Path) {
+		if periods.statusOf(other) != enabled {
+			d.drops = append(d.drops, other.ID())
+		}
+	}
+	return nil
+}
+
+// noteMarker completes the result of a removal that is stored.
+func (d *deletion) noteMarker(b *bucket.Bucket, periods versioning) {
+	if d.removal != nil && periods != nil {
+		d.result.DeleteMarker, d.result.MarkerID = new(true), periods.idOf(findStored(b, periods, *d.removal))
+	}
+}
+
+// dropUploads returns the changes that delete versions of a path for good. The latest is first among the IDs, and last among
+// the changes, so that an interruption brings no earlier one back.
+func dropUploads(path string, ids [][16]byte) (uploads []bucket.Upload) {
+	for some := range slices.Chunk(ids, tree.MaxAmended) {
+		uploads = append(uploads, bucket.Upload{Entry: tree.Entry{Path: path, Kind: tree.Drop, Amends: some}})
+	}
+	slices.Reverse(uploads)
+	return uploads
+}
+
+// putInTurn stores changes in their order. Neighbors are stored together unless they have the same path.
+func putInTurn(ctx context.Context, b *bucket.Bucket, uploads []bucket.Upload) error {
+	for len(uploads) > 0 {
+		n, paths := 0, map[string]bool{}
+		for ; n < min(len(uploads), maxListed) && !paths[uploads[n].Path]; n++ {
+			paths[uploads[n].Path] = true
+		}
+		if _, err := putSmall(ctx, b, uploads[:n]); err != nil {
+			return err
+		}
+		uploads = uploads[n:]
+	}
+	return nil
+}
 
 // deleteObject is DELETE of an object. It succeeds if there is none.
 func (q *request) deleteObject() error {
@@ -14,18 +114,33 @@ func (q *request) deleteObject() error {
 	if err != nil {
 		return err
 	}
-	path, err := pathOf(q.key)
+	id, periods := q.queryParam("versionId"), versioningOf(b)
+	if id == "" && q.hasQueries("versionId") {
+		return checkVersionID(id)
+	}
+	d, err := planDeletion(b, periods, deletedObject{
+		Key: q.key, VersionID: id,
+		ETag: q.Header.Get("If-Match"), LastModifiedTime: q.Header.Get("X-Amz-If-Match-Last-Modified-Time"), Size: q.Header.Get("X-Amz-If-Match-Size"),
+	})
 	if err != nil {
 		return err
 	}
-	removal := bucket.Upload{Entry: tree.Entry{Path: path, Kind: tree.Removed}}
-	if removal.If, err = deleteCondition(deletedObject{
-		ETag: q.Header.Get("If-Match"), LastModifiedTime: q.Header.Get("X-Amz-If-Match-Last-Modified-Time"), Size: q.Header.Get("X-Amz-If-Match-Size"),
-	}); err != nil {
-		return err
+	uploads := dropUploads(d.path, d.drops)
+	if d.removal != nil {
+		uploads = append(uploads, *d.removal)
 	}
-	if _, err := q.storeUpload(b, removal); err != nil {
-		return err
+	for _, u := range uploads {
+		if _, err := q.storeChange(b, u); err != nil {
+			return err
+		}
+	}
+	d.noteMarker(b, periods)
+	if d.result.MarkerID != "" {
+		id = d.result.MarkerID
+		q.w.Header().Set(markerHeader, "true")
+	}
+	if id != "" {
+		q.w.Header().Set(versionHeader, id)
 	}
 	q.w.WriteHeader(http.StatusNoContent)
 	return nil
@@ -47,36 +162,48 @@ func (q *request) deleteObjects() error {
 	if len(wanted.Objects) == 0 || len(wanted.Objects) > maxListed {
 		return s3error.ErrMalformedXML
 	}
-	answer := &deleteResult{}
-	paths := map[string]bool{}
-	var removals []bucket.Upload
+	if err := refuseOthers(wanted.Others); err != nil {
+		return err
+	}
+	answer, periods := &deleteResult{}, versioningOf(b)
+	var deletions []*deletion
 	for _, o := range wanted.Objects {
-		path, err := pathOf(o.Key)
-		var condition func(tree.Version, bool) error
-		if err == nil {
-			condition, err = deleteCondition(o)
-		}
-		if err == nil && condition != nil {
-			err = condition(b.Tree().Lookup(path))
+		d, err := planDeletion(b, periods, o)
+		if err == nil && d.removal != nil && d.removal.If != nil { // so that it does not keep the others from being deleted
+			err = d.removal.If(b.Tree().Lookup(d.path))
 		}
 		if err != nil {
 			e := toS3Error(err)
-			answer.Errors = append(answer.Errors, deleteError{Key: o.Key, Code: e.Code, Message: e.Message})
+			answer.Errors = append(answer.Errors, deleteError{Key: o.Key, VersionID: o.VersionID, Code: e.Code, Message: e.Message})
 			continue
 		}
-		path = b.StoredPath(path)
-		if !paths[path] {
-			removals = append(removals, bucket.Upload{Entry: tree.Entry{Path: path, Kind: tree.Removed}, If: condition})
-		}
-		paths[path] = true
-		if !wanted.Quiet {
-			answer.Deleted = append(answer.Deleted, deletedKey{o.Key})
-		}
+		deletions = append(deletions, d)
 	}
 	return q.answerSlowly(func() (any, error) {
-		_, err := putSmall(q.Context(), b, removals)
+		err := putInTurn(q.Context(), b, joinDeletions(deletions))
+		for _, d := range deletions {
+			if !wanted.Quiet {
+				d.noteMarker(b, periods)
+				answer.Deleted = append(answer.Deleted, d.result)
+			}
+		}
 		return answer, err
 	}, nil)
+}
+
+// joinDeletions returns few changes that do all deletions.
+func joinDeletions(deletions []*deletion) (uploads []bucket.Upload) {
+	drops, removals := map[string][][16]byte{}, map[string]bucket.Upload{}
+	for _, d := range deletions {
+		drops[d.path] = append(drops[d.path], d.drops...)
+		if d.removal != nil {
+			removals[d.path] = *d.removal
+		}
+	}
+	for path, ids := range drops {
+		uploads = append(uploads, dropUploads(path, ids)...)
+	}
+	return slices.AppendSeq(uploads, maps.Values(removals))
 }
 
 func firstError(errs ...error) error {
@@ -90,8 +217,8 @@ func firstError(errs ...error) error {
 
 // deleteCondition returns the condition under which an object may be deleted; nil: none.
 func deleteCondition(o deletedObject) (func(tree.Version, bool) error, error) {
-	if o.VersionID != "" && o.VersionID != nullVersion {
-		return nil, s3error.ErrNoSuchVersion
+	if err := refuseOthers(o.Others); err != nil {
+		return nil, err
 	}
 	if o.ETag == "" && o.LastModifiedTime == "" && o.Size == "" {
 		return nil, nil
@@ -104,7 +231,7 @@ func deleteCondition(o deletedObject) (func(tree.Version, bool) error, error) {
 		switch {
 		case !there:
 			return nil
-		case o.ETag != "" && !hasTag(o.ETag, tagOf(now.Entry)):
+		case o.ETag != "" && !hasStrongTag(o.ETag, tagOf(now.Entry)):
 			return s3error.ErrPreconditionFailed.With("Condition", "If-Match")
 		case !at.IsZero() && now.Written.Unix() != at.Unix():
 			return s3error.ErrPreconditionFailed.With("Condition", "If-Match-Last-Mod-Time")

@@ -1,6 +1,15 @@
 package s3
 
-import "strings"
+import (
+	"context"
+	"strings"
+	"time"
+)
+
+// ApplyLifecycles does what a gateway does every hour, at a given time.
+func (g *Gateway) ApplyLifecycles(ctx context.Context, now time.Time) error {
+	return g.applyLifecycles(ctx, now)
+}
 
 // ListTargets returns the method and the path with its query of a request for each operation on an object and its bucket.
 func ListTargets(bucket, key string) (targets [][2]string) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/floe-storage/floe/node/bucket"
+	"github.com/floe-storage/floe/node/bucket/tree"
 	"github.com/floe-storage/floe/node/s3/checksum"
 	"github.com/floe-storage/floe/node/s3/postpolicy"
 	"github.com/floe-storage/floe/node/s3/s3error"
@@ -119,20 +120,38 @@ func (q *request) postForm() error {
 	return q.storeForm(b, f, policy)
 }
 
-// storeForm stores the file of a form.
-func (q *request) storeForm(b *bucket.Bucket, f *uploadForm, policy *postpolicy.Policy) error {
-	headers := http.Header{}
+// describeForm returns the entry of a form's file. The fields become the headers of the request.
+func (q *request) describeForm(b *bucket.Bucket, f *uploadForm) (tree.Entry, error) {
+	q.Request = q.Clone(q.Context())
+	q.Header = http.Header{}
 	for name, value := range f.fields {
-		if strings.HasPrefix(name, metaPrefix) || strings.HasPrefix(name, checksum.HeaderPrefix) || !strings.HasPrefix(name, "x-amz-") {
-			headers.Set(name, value)
+		if name == "acl" {
+			name = "x-amz-acl"
+		}
+		if !hasName(signatureParams, name) {
+			q.Header.Set(name, value)
 		}
 	}
-	headers.Set("X-Amz-Website-Redirect-Location", f.fields["x-amz-website-redirect-location"])
-	entry, err := newEntry(q.key, headers)
+	if err := (&route{method: http.MethodPost, headers: objectHeaders}).checkHeaders(q.Header); err != nil {
+		return tree.Entry{}, err
+	}
+	entry, err := q.newObject(b)
+	if err != nil || f.fields["tagging"] == "" {
+		return entry, err
+	}
+	tags, err := parseTagging([]byte(f.fields["tagging"]))
+	if err == nil {
+		err = setTags(b, &entry, tags)
+	}
+	return entry, err
+}
+
+// storeForm stores the file of a form.
+func (q *request) storeForm(b *bucket.Bucket, f *uploadForm, policy *postpolicy.Policy) error {
+	entry, err := q.describeForm(b, f)
 	if err != nil {
 		return err
 	}
-	q.Header = headers // with the checksum of the file
 	expected, err := q.expectedChecksum()
 	if err != nil {
 		return err
@@ -160,13 +179,13 @@ func (q *request) storeForm(b *bucket.Bucket, f *uploadForm, policy *postpolicy.
 		return s3error.BadDigest(string(expected.algorithm))
 	}
 	body.fillEntry(&entry)
-	cost, err := q.storeUpload(b, bucket.Upload{
+	stored, err := q.storeObject(b, bucket.Upload{
 		Entry: entry, Hashed: true, Fixed: true, Open: func() (io.ReadCloser, error) { return io.NopCloser(file.Reader()), nil },
 	})
 	if err != nil {
 		return err
 	}
-	q.writeStored(b, cost)
+	q.writeStored(b, stored)
 	return q.answerForm(f, `"`+hex.EncodeToString(body.md5)+`"`)
 }
 

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -77,18 +78,23 @@ func New(cfg Config) (*Gateway, error) {
 	}, nil
 }
 
-// Run deletes uploads that nobody finishes, until ctx ends. Then it ends the cleaning of buckets, too.
+// Run deletes uploads that nobody finishes and applies the lifecycle rules of the buckets, until ctx ends. Then it ends the
+// cleaning of buckets, too.
 func (g *Gateway) Run(ctx context.Context) error {
 	defer g.buckets.Close()
-	tick := time.NewTicker(time.Hour)
-	defer tick.Stop()
+	next := time.NewTimer(time.Minute)
+	defer next.Stop()
 	for {
 		g.parts.removeOld(time.Now().Add(-partLife))
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-tick.C:
+		case <-next.C:
 		}
+		if err := g.applyLifecycles(ctx, time.Now()); err != nil && ctx.Err() == nil {
+			g.log.WarnContext(ctx, "lifecycle rules were not applied; the next attempt is in an hour", "err", err)
+		}
+		next.Reset(time.Hour)
 	}
 }
 
@@ -102,16 +108,18 @@ func IsSigned(r *http.Request) bool {
 type request struct {
 	*http.Request
 
-	gateway *Gateway
-	w       http.ResponseWriter
-	id      string
-	query   map[string][]string
-	bucket  string // "": the list of buckets
-	key     string // "": the bucket
-	virtual string // the bucket if the host names it, else ""
-	signed  *sigv4.Signed
-	access  Access
-	begun   bool // a part of the answer is sent
+	gateway  *Gateway
+	w        http.ResponseWriter
+	id       string
+	received *http.Request // as it was signed, without the settings of its query
+	queryErr error
+	query    map[string][]string
+	bucket   string // "": the list of buckets
+	key      string // "": the bucket
+	virtual  string // the bucket if the host names it, else ""
+	signed   *sigv4.Signed
+	access   Access
+	begun    bool // a part of the answer is sent
 }
 
 // ServeHTTP implements [http.Handler].
@@ -121,7 +129,8 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		// misreads the next answer on the connection.
 		w.WriteHeader(http.StatusContinue)
 	}
-	q := &request{Request: r, gateway: g, w: w, id: rand.Text()[:16], query: r.URL.Query()}
+	q := &request{Request: r, gateway: g, w: w, id: rand.Text()[:16], received: r}
+	q.query, q.queryErr = url.ParseQuery(r.URL.RawQuery)
 	q.findBucket()
 	w.Header().Set("X-Amz-Request-Id", q.id)
 	w.Header().Set("Server", "Floe")
@@ -151,7 +160,10 @@ func (q *request) findBucket() {
 // serve finds the operation, checks that the client may use it, and runs it.
 func (q *request) serve() error {
 	if q.Method == http.MethodOptions {
-		return s3error.ErrNoCORS
+		return q.answerPreflight()
+	}
+	if err := firstError(q.writeCORS(), q.addQuerySettings()); err != nil {
+		return err
 	}
 	route, err := q.findRoute()
 	if err != nil {
@@ -161,6 +173,9 @@ func (q *request) serve() error {
 		if err := q.checkAccess(route); err != nil {
 			return err
 		}
+	}
+	if err := q.checkUnderstood(route); err != nil {
+		return err
 	}
 	if q.bucket != "" && !route.creates {
 		if want := q.Header.Get("X-Amz-Expected-Bucket-Owner"); want != "" && !q.isOwner(want) {
@@ -181,7 +196,7 @@ func (q *request) owner() owner {
 // checkAccess checks the signature of the request. Everybody may read a public bucket without one.
 func (q *request) checkAccess(r *route) error {
 	if sigv4.IsAnonymous(q.Request) {
-		if r.writes || q.bucket == "" {
+		if r.writes() || q.bucket == "" {
 			return s3error.ErrAccessDenied
 		}
 		b, err := q.gateway.buckets.Open(q.Context(), ledger.Address{}, q.bucket)
@@ -190,7 +205,7 @@ func (q *request) checkAccess(r *route) error {
 		}
 		return nil
 	}
-	signed, err := sigv4.VerifyInHost(q.Request, q.virtual, time.Now(), q.gateway.cfg.Keys.lookupSecret)
+	signed, err := sigv4.VerifyInHost(q.received, q.virtual, time.Now(), q.gateway.cfg.Keys.lookupSecret)
 	if err != nil {
 		return err
 	}
@@ -198,7 +213,7 @@ func (q *request) checkAccess(r *route) error {
 	if q.access, err = ParseAccess(signed.KeyID); err != nil {
 		return s3error.ErrInvalidAccessKey
 	}
-	if r.writes && q.access.ReadOnly || !q.access.allows(q.bucket) {
+	if r.writes() && q.access.ReadOnly || !q.access.allows(q.bucket) {
 		return s3error.ErrAccessDenied
 	}
 	if q.Method == http.MethodPut || q.Method == http.MethodPost {
@@ -209,7 +224,13 @@ func (q *request) checkAccess(r *route) error {
 }
 
 // openBucket returns the bucket of the request.
-func (q *request) openBucket() (*bucket.Bucket, error) { return q.openOther(q.bucket) }
+func (q *request) openBucket() (*bucket.Bucket, error) {
+	b, err := q.openOther(q.bucket)
+	if err == nil && !q.begun && (q.Method == http.MethodGet || q.Method == http.MethodHead) {
+		writeVary(q.w.Header(), b)
+	}
+	return b, err
+}
 
 // openOther returns a bucket that the request may read.
 func (q *request) openOther(name string) (*bucket.Bucket, error) {

@@ -115,8 +115,7 @@ func randomBytes(seed uint64, n int) []byte {
 	return b
 }
 
-// startGateway serves the buckets of a session's account from a folder.
-func startGateway(t *testing.T, net *devnet.Net, session *client.Session, dir string) (s3Client, *s3.Keyring) {
+func newGateway(t *testing.T, session *client.Session, dir string) (*s3.Gateway, *s3.Keyring) {
 	t.Helper()
 	space, err := spill.Open(filepath.Join(dir, "spill"), 1<<30)
 	if err != nil {
@@ -133,6 +132,13 @@ func startGateway(t *testing.T, net *devnet.Net, session *client.Session, dir st
 	if err != nil {
 		t.Fatal(err)
 	}
+	return g, keys
+}
+
+// startGateway serves the buckets of a session's account from a folder.
+func startGateway(t *testing.T, net *devnet.Net, session *client.Session, dir string) (s3Client, *s3.Keyring) {
+	t.Helper()
+	g, keys := newGateway(t, session, dir)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { _ = g.Run(ctx) })

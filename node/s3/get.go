@@ -14,37 +14,6 @@ import (
 	"github.com/floe-storage/floe/node/s3/s3error"
 )
 
-// lookupObject returns an object. It follows links, which S3 does not have.
-func lookupObject(b *bucket.Bucket, key string) (tree.Version, error) {
-	path, err := pathOf(key)
-	if err != nil {
-		return tree.Version{}, err
-	}
-	v, ok := b.Tree().Lookup(path)
-	if ok && v.Kind == tree.Link {
-		if v, err = b.Follow(path); err != nil {
-			ok = false
-		}
-	}
-	if !ok {
-		return tree.Version{}, s3error.ErrNoSuchKey.With("Key", key)
-	}
-	return v, nil
-}
-
-// findObject returns the object of the request, and its bucket.
-func (q *request) findObject() (*bucket.Bucket, tree.Version, error) {
-	b, err := q.openBucket()
-	if err != nil {
-		return nil, tree.Version{}, err
-	}
-	if id := q.queryParam("versionId"); id != "" && id != nullVersion {
-		return nil, tree.Version{}, s3error.ErrNoSuchVersion.With("VersionId", id)
-	}
-	v, err := lookupObject(b, q.key)
-	return b, v, err
-}
-
 // getObject is GET and HEAD of an object.
 func (q *request) getObject() error {
 	if number := q.queryParam("partNumber"); number != "" {
@@ -57,20 +26,22 @@ func (q *request) getObject() error {
 		return err
 	}
 	h := q.w.Header()
-	if err := checkConditions(q.Header, "", v); err != nil {
-		h.Set("ETag", tagOf(v.Entry))
+	writeMetadata(h, v)
+	if err := firstError(q.overrideHeaders(h), checkConditions(q.Header, "", v)); err != nil {
 		return err
 	}
 	span, err := q.selectBytes(v)
 	if err != nil {
+		h.Set("Content-Range", fmt.Sprintf("bytes */%d", v.Size))
 		return err
 	}
-	writeMetadata(h, v)
-	if err := q.overrideHeaders(h); err != nil {
-		return err
+	writeEncryption(h, b)
+	writeTagCount(h, v)
+	if !q.hasQueries("versionId") {
+		writeExpiry(h, b, q.key, v)
 	}
-	if strings.EqualFold(q.Header.Get("X-Amz-Checksum-Mode"), "ENABLED") && !span.partial {
-		checksumOf(v.Entry).writeHeaders(h)
+	if strings.EqualFold(q.Header.Get("X-Amz-Checksum-Mode"), "ENABLED") {
+		span.checksumIn(v).writeHeaders(h)
 	}
 	h.Set("Content-Length", strconv.FormatInt(span.size, 10))
 	status := http.StatusOK
@@ -118,11 +89,26 @@ type byteSpan struct {
 	start, size int64
 	partial     bool // the client has asked for some of them
 	parts       int  // of the object, if the client has asked for one
+	part        int  // its number; 0: none
+}
+
+// checksumIn returns the checksum of these bytes of an object. It has no value if that is not known.
+func (s byteSpan) checksumIn(v tree.Version) objectChecksum {
+	switch {
+	case s.parts > 0:
+		return partSumsOf(v.Entry, s.parts)[s.part-1]
+	case !s.partial || s.part > 0:
+		return checksumOf(v.Entry)
+	}
+	return objectChecksum{}
 }
 
 // selectBytes reads which bytes of an object a request asks for.
 func (q *request) selectBytes(v tree.Version) (byteSpan, error) {
 	header, number := q.Header.Get("Range"), q.queryParam("partNumber")
+	if !isRangeCurrent(q.Header, v) {
+		header = ""
+	}
 	if number == "" {
 		return parseRange(header, v.Size)
 	}
@@ -135,12 +121,12 @@ func (q *request) selectBytes(v tree.Version) (byteSpan, error) {
 	}
 	sizes := parseSizes(propertyOf(v.Entry, propertyParts), v.Size)
 	if len(sizes) == 0 && n == 1 {
-		return byteSpan{size: v.Size, partial: v.Size > 0}, nil
+		return byteSpan{size: v.Size, partial: v.Size > 0, part: n}, nil
 	}
 	if n > len(sizes) {
 		return byteSpan{}, s3error.ErrInvalidPartNumber.With("PartNumberRequested", number).With("ActualPartCount", strconv.Itoa(max(len(sizes), 1)))
 	}
-	s := byteSpan{size: sizes[n-1], partial: true, parts: len(sizes)}
+	s := byteSpan{size: sizes[n-1], partial: true, parts: len(sizes), part: n}
 	for _, size := range sizes[:n-1] {
 		s.start += size
 	}
@@ -238,14 +224,14 @@ func (q *request) getAttributes() error {
 		answer.ObjectSize = &v.Size
 	}
 	if sizes := parseSizes(propertyOf(v.Entry, propertyParts), v.Size); slices.Contains(wanted, "ObjectParts") && len(sizes) > 0 {
-		answer.ObjectParts = q.listSizes(sizes)
+		answer.ObjectParts = q.listSizes(sizes, partSumsOf(v.Entry, len(sizes)))
 	}
-	q.w.Header().Set("Last-Modified", v.Written.UTC().Format(http.TimeFormat))
+	q.w.Header().Set("Last-Modified", formatModified(v))
 	return q.answerXML(answer)
 }
 
 // listSizes returns a page of the parts of an object.
-func (q *request) listSizes(sizes []int64) *attributeParts {
+func (q *request) listSizes(sizes []int64, sums []objectChecksum) *attributeParts {
 	marker, _ := strconv.Atoi(q.Header.Get("X-Amz-Part-Number-Marker"))
 	most, err := strconv.Atoi(q.Header.Get("X-Amz-Max-Parts"))
 	if err != nil || most < 0 || most > maxListed {
@@ -257,7 +243,8 @@ func (q *request) listSizes(sizes []int64) *attributeParts {
 			p.IsTruncated = true
 			break
 		}
-		p.Parts = append(p.Parts, attributePart{PartNumber: i + 1, Size: sizes[i]})
+		sums[i].kind = ""
+		p.Parts = append(p.Parts, attributePart{PartNumber: i + 1, Size: sizes[i], checksumFields: sums[i].toFields()})
 		p.NextPartNumberMarker = i + 1
 	}
 	return p

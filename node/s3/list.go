@@ -13,9 +13,8 @@ import (
 )
 
 const (
-	maxListed   = 1000 // objects in one answer
-	maxIndexes  = 64
-	nullVersion = "null" // the version of all objects, as in buckets that never had versions
+	maxListed  = 1000 // objects in one answer
+	maxIndexes = 64
 )
 
 // keyIndex is the keys of a tree in order. The order of paths may be another one.
@@ -25,9 +24,17 @@ type keyIndex struct {
 	paths []string // for each key
 }
 
-func newKeyIndex(t *tree.Tree) *keyIndex {
+// newKeyIndex returns the keys that have an object. With periods, it adds those that have only earlier versions or markers.
+func newKeyIndex(t *tree.Tree, periods versioning) *keyIndex {
 	x := &keyIndex{tree: t, keys: make([]string, 0, t.Len()), paths: make([]string, 0, t.Len())}
-	for v := range t.WithPrefix("") {
+	versions := t.WithPrefix("")
+	if periods != nil {
+		versions = t.AllLatest()
+	}
+	for v := range versions {
+		if v.Kind == tree.Removed && len(periods.shown(t, v.Path)) == 0 {
+			continue
+		}
 		x.keys, x.paths = append(x.keys, keyOf(v.Entry)), append(x.paths, v.Path)
 	}
 	if slices.IsSorted(x.keys) {
@@ -54,22 +61,27 @@ func newKeyIndex(t *tree.Tree) *keyIndex {
 // keyIndexes keeps the index of each bucket until the bucket changes.
 type keyIndexes struct {
 	mu  sync.Mutex // mu guards the field below.
-	all map[*bucket.Bucket]*keyIndex
+	all map[indexName]*keyIndex
+}
+
+type indexName struct {
+	bucket      *bucket.Bucket
+	hasVersions bool
 }
 
 // get returns the index of a bucket's present tree.
-func (k *keyIndexes) get(b *bucket.Bucket) *keyIndex {
-	t := b.Tree()
+func (k *keyIndexes) get(b *bucket.Bucket, periods versioning) *keyIndex {
+	t, name := b.Tree(), indexName{b, periods != nil}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if x := k.all[b]; x != nil && x.tree == t {
+	if x := k.all[name]; x != nil && x.tree == t {
 		return x
 	}
 	if k.all == nil || len(k.all) >= maxIndexes {
-		k.all = map[*bucket.Bucket]*keyIndex{}
+		k.all = map[indexName]*keyIndex{}
 	}
-	x := newKeyIndex(t)
-	k.all[b] = x
+	x := newKeyIndex(t, periods)
+	k.all[name] = x
 	return x
 }
 
@@ -96,7 +108,7 @@ func (q *request) listPage(after, limitName string) (*objectPage, error) {
 	if limit == 0 {
 		return p, nil
 	}
-	index := q.gateway.indexes.get(b)
+	index := q.gateway.indexes.get(b, nil)
 	found := p.query.Select(index.keys)
 	p.prefixes, p.next = found.Groups, found.Next
 	for _, at := range found.Names {
@@ -123,7 +135,7 @@ func (q *request) parseLimit(name string, most int) (int, error) {
 		return 0, s3error.InvalidArgument(name, text, "Provided %s not an integer or within integer range", text)
 	}
 	if n < 0 {
-		return 0, s3error.InvalidArgument(name, text, "Argument %s must be an integer between 0 and 2147483647", name)
+		return 0, s3error.InvalidArgument(name, text, "Argument %s must be an integer between 0 and 2147483647", text)
 	}
 	return min(int(n), most), nil
 }
@@ -181,11 +193,15 @@ func (q *request) listObjects() error {
 	}
 	if !second {
 		marker := encode(q.queryParam("marker"))
+		answer.Prefix = p.query.Prefix // clients do not decode it in this version
 		answer.Marker, answer.NextMarker = &marker, encode(p.next)
 		return q.answerXML(answer)
 	}
 	count := len(p.objects) + len(p.prefixes)
-	answer.KeyCount, answer.StartAfter, answer.ContinuationToken = &count, encode(q.queryParam("start-after")), q.queryParam("continuation-token")
+	answer.KeyCount, answer.StartAfter = &count, encode(q.queryParam("start-after"))
+	if q.hasQueries("continuation-token") {
+		answer.ContinuationToken = &q.query["continuation-token"][0]
+	}
 	if p.next != "" {
 		answer.NextContinuationToken = base64.URLEncoding.EncodeToString([]byte(p.next))
 	}
@@ -197,32 +213,4 @@ func toPrefixes(prefixes []string, encode func(string) string) (out []commonPref
 		out = append(out, commonPrefix{encode(p)})
 	}
 	return out
-}
-
-// listVersions is GET ?versions of a bucket. Each object has one version, as in buckets that never had versions.
-func (q *request) listVersions() error {
-	encode, err := q.keyEncoder()
-	if err != nil {
-		return err
-	}
-	p, err := q.listPage(q.queryParam("key-marker"), "max-keys")
-	if err != nil {
-		return err
-	}
-	answer := &versionsResult{
-		Name: q.bucket, Prefix: encode(p.query.Prefix), Delimiter: encode(p.query.Delimiter), EncodingType: q.queryParam("encoding-type"),
-		MaxKeys: p.query.Limit, IsTruncated: p.next != "", CommonPrefixes: toPrefixes(p.prefixes, encode),
-		KeyMarker: encode(q.queryParam("key-marker")), VersionIDMarker: q.queryParam("version-id-marker"), NextKeyMarker: encode(p.next),
-	}
-	if p.next != "" {
-		answer.NextVersionIDMarker = nullVersion
-	}
-	own := q.owner()
-	for i, v := range p.objects {
-		answer.Versions = append(answer.Versions, listedVersion{
-			Key: encode(p.keys[i]), VersionID: nullVersion, IsLatest: true, LastModified: formatTime(v.Written), ETag: tagOf(v.Entry), Size: v.Size,
-			StorageClass: standardClass, Owner: &own,
-		})
-	}
-	return q.answerXML(answer)
 }

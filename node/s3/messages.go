@@ -35,7 +35,7 @@ type listResult struct {
 	NextMarker            string  `xml:",omitempty"`
 	KeyCount              *int    `xml:",omitempty"` // of version 2
 	StartAfter            string  `xml:",omitempty"`
-	ContinuationToken     string  `xml:",omitempty"`
+	ContinuationToken     *string `xml:",omitempty"`
 	NextContinuationToken string  `xml:",omitempty"`
 	Contents              []listedObject
 	CommonPrefixes        []commonPrefix
@@ -61,22 +61,26 @@ type versionsResult struct {
 	EncodingType        string `xml:",omitempty"`
 	IsTruncated         bool
 	KeyMarker           string
-	VersionIDMarker     string          `xml:"VersionIdMarker"`
-	NextKeyMarker       string          `xml:",omitempty"`
-	NextVersionIDMarker string          `xml:"NextVersionIdMarker,omitempty"`
-	Versions            []listedVersion `xml:"Version"`
+	VersionIDMarker     string `xml:"VersionIdMarker"`
+	NextKeyMarker       string `xml:",omitempty"`
+	NextVersionIDMarker string `xml:"NextVersionIdMarker,omitempty"`
+	Versions            []listedVersion
 	CommonPrefixes      []commonPrefix
 }
 
+// listedVersion is a version or a delete marker.
 type listedVersion struct {
-	Key          string
-	VersionID    string `xml:"VersionId"`
-	IsLatest     bool
-	LastModified string
-	ETag         string
-	Size         int64
-	StorageClass string
-	Owner        *owner
+	XMLName           xml.Name
+	Key               string
+	VersionID         string `xml:"VersionId"`
+	IsLatest          bool
+	LastModified      string
+	ETag              string `xml:",omitempty"`
+	ChecksumAlgorithm string `xml:",omitempty"`
+	ChecksumType      string `xml:",omitempty"`
+	Size              *int64
+	StorageClass      string `xml:",omitempty"`
+	Owner             *owner
 }
 
 type bucketsResult struct {
@@ -94,11 +98,14 @@ type listedBucket struct {
 
 type createBucketRequest struct {
 	LocationConstraint string
+	Tags               []objectTag   `xml:"Tags>Tag"`
+	Others             otherElements `xml:",any"`
 }
 
 type deleteRequest struct {
 	Quiet   bool
 	Objects []deletedObject `xml:"Object"`
+	Others  otherElements   `xml:",any"`
 }
 
 // deletedObject is an object to delete, with its conditions.
@@ -108,6 +115,7 @@ type deletedObject struct {
 	ETag             string
 	LastModifiedTime string
 	Size             string
+	Others           otherElements `xml:",any"`
 }
 
 // parseConditions reads the size and the time among the conditions. A size of -1 stands for none.
@@ -131,9 +139,18 @@ func (o deletedObject) parseConditions() (size int64, at time.Time, err error) {
 	return 0, at, s3error.InvalidArgument("x-amz-if-match-last-modified-time", o.LastModifiedTime, "Invalid date")
 }
 
-type deletedKey struct{ Key string }
+type deletedKey struct {
+	Key          string
+	VersionID    string `xml:"VersionId,omitempty"`
+	DeleteMarker *bool  `xml:",omitempty"`
+	MarkerID     string `xml:"DeleteMarkerVersionId,omitempty"`
+}
 
-type deleteError struct{ Key, Code, Message string }
+type deleteError struct {
+	Key           string
+	VersionID     string `xml:"VersionId,omitempty"`
+	Code, Message string
+}
 
 type deleteResult struct {
 	XMLName xml.Name      `xml:"http://s3.amazonaws.com/doc/2006-03-01/ DeleteResult"`
@@ -203,6 +220,7 @@ type attributeParts struct {
 type attributePart struct {
 	PartNumber int
 	Size       int64
+	checksumFields
 }
 
 type copyObjectResult struct {

@@ -20,7 +20,6 @@ type missingFeature struct {
 
 func missingBucketFeatures() []missingFeature {
 	return []missingFeature{
-		{query: "versioning", state: "<VersioningConfiguration " + namespace + "/>"},
 		{query: "accelerate", state: "<AccelerateConfiguration " + namespace + "/>"},
 		{query: "logging", state: "<BucketLoggingStatus " + namespace + "/>"},
 		{query: "notification", state: "<NotificationConfiguration " + namespace + "/>"},
@@ -28,13 +27,9 @@ func missingBucketFeatures() []missingFeature {
 		{query: "ownershipControls", state: "<OwnershipControls " + namespace + "><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>"},
 		{query: "policy", code: "NoSuchBucketPolicy", message: "The bucket policy does not exist."},
 		{query: "policyStatus", code: "NoSuchBucketPolicy", message: "The bucket policy does not exist."},
-		{query: "tagging", code: "NoSuchTagSet", message: "The TagSet does not exist."},
-		{query: "cors", code: "NoSuchCORSConfiguration", message: "The CORS configuration does not exist"},
 		{query: "website", code: "NoSuchWebsiteConfiguration", message: "The specified bucket does not have a website configuration"},
-		{query: "lifecycle", code: "NoSuchLifecycleConfiguration", message: "The lifecycle configuration does not exist"},
 		{query: "replication", code: "ReplicationConfigurationNotFoundError", message: "The replication configuration was not found"},
 		{query: "object-lock", code: "ObjectLockConfigurationNotFoundError", message: "Object Lock configuration does not exist for this bucket."},
-		{query: "encryption", code: "ServerSideEncryptionConfigurationNotFoundError", message: "The server side encryption configuration was not found"},
 		{query: "publicAccessBlock", code: "NoSuchPublicAccessBlockConfiguration", message: "The public access block configuration was not found"},
 		{query: "analytics"},
 		{query: "intelligent-tiering"},
@@ -46,24 +41,21 @@ func missingBucketFeatures() []missingFeature {
 
 // missingFeatures returns routes for all features that are not there.
 func missingFeatures() []route {
-	routes := []route{
-		{level: atBucket, method: http.MethodGet, queries: "acl", run: (*request).getACL},
-		{level: atObject, method: http.MethodGet, queries: "acl", run: (*request).getACL},
-		{level: atBucket, method: http.MethodPut, queries: "acl", writes: true, run: (*request).putACL},
-		{level: atObject, method: http.MethodPut, queries: "acl", writes: true, run: (*request).putACL},
-		{level: atObject, method: http.MethodGet, queries: "tagging", run: (*request).getObjectTags},
-	}
+	var routes []route
 	for _, f := range missingBucketFeatures() {
-		routes = append(routes, route{level: atBucket, method: http.MethodGet, queries: f.query, run: f.describeUnused})
-		for _, method := range []string{http.MethodPut, http.MethodDelete, http.MethodPost} {
-			routes = append(routes, route{level: atBucket, method: method, queries: f.query, writes: true, run: f.refuseUse})
+		routes = append(routes,
+			route{level: atBucket, method: http.MethodGet, queries: f.query, run: f.describeUnused},
+			route{level: atBucket, method: http.MethodPut, queries: f.query, run: f.refuseUse},
+			route{level: atBucket, method: http.MethodDelete, queries: f.query, params: "id", run: f.refuseUse},
+		)
+	}
+	for _, query := range []string{"retention", "legal-hold"} {
+		for _, method := range []string{http.MethodGet, http.MethodPut} {
+			routes = append(routes, route{level: atObject, method: method, queries: query, params: "versionId", run: (*request).refuseLock})
 		}
 	}
-	for _, query := range []string{"tagging", "retention", "legal-hold", "torrent", "restore", "select", "acl"} {
-		f := missingFeature{query: query}
-		for _, method := range []string{http.MethodGet, http.MethodPut, http.MethodDelete, http.MethodPost} {
-			routes = append(routes, route{level: atObject, method: method, queries: query, writes: method != http.MethodGet, run: f.refuseUse})
-		}
+	for _, query := range []string{"restore", "select"} {
+		routes = append(routes, route{level: atObject, method: http.MethodPost, queries: query, run: missingFeature{query: query}.refuseUse})
 	}
 	return routes
 }
@@ -88,23 +80,23 @@ func (f missingFeature) refuseUse(q *request) error {
 	if err := q.checkDocument(); err != nil {
 		return err
 	}
-	b, err := q.openBucket()
-	if err != nil {
+	if _, err := q.openBucket(); err != nil {
 		return err
-	}
-	if q.key != "" {
-		if _, err := lookupObject(b, q.key); err != nil {
-			return err
-		}
-		if f.query == "retention" || f.query == "legal-hold" {
-			return s3error.ErrNoLock
-		}
 	}
 	if q.Method == http.MethodDelete {
 		q.w.WriteHeader(http.StatusNoContent)
 		return nil
 	}
 	return s3error.NotImplemented("This gateway has no %s.", f.query)
+}
+
+// refuseLock answers requests about the lock of an object.
+func (q *request) refuseLock() error {
+	if err := q.checkDocument(); err != nil {
+		return err
+	}
+	_, _, err := q.findObject()
+	return firstError(err, s3error.ErrNoLock)
 }
 
 // checkDocument reads a document that nobody needs, and checks its signature.
@@ -114,46 +106,4 @@ func (q *request) checkDocument() error {
 	}
 	_, err := q.readSmallBody(objectChecksum{})
 	return err
-}
-
-// getACL is GET ?acl: the owner may do everything.
-func (q *request) getACL() error {
-	b, err := q.openBucket()
-	if err != nil {
-		return err
-	}
-	if q.key != "" {
-		if _, err := lookupObject(b, q.key); err != nil {
-			return err
-		}
-	}
-	id := q.owner().ID // letters and digits
-	q.writeXML(http.StatusOK, []byte("<AccessControlPolicy "+namespace+"><Owner><ID>"+id+"</ID><DisplayName>"+id+"</DisplayName></Owner>"+
-		`<AccessControlList><Grant><Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="CanonicalUser"><ID>`+id+
-		"</ID><DisplayName>"+id+"</DisplayName></Grantee><Permission>FULL_CONTROL</Permission></Grant></AccessControlList></AccessControlPolicy>"))
-	return nil
-}
-
-// putACL is PUT ?acl. Only what holds anyway is accepted.
-func (q *request) putACL() error {
-	if err := q.checkDocument(); err != nil {
-		return err
-	}
-	if _, err := q.openBucket(); err != nil {
-		return err
-	}
-	if acl := q.Header.Get("X-Amz-Acl"); acl != "private" && acl != "bucket-owner-full-control" {
-		return s3error.ErrNoACLs
-	}
-	q.w.WriteHeader(http.StatusOK)
-	return nil
-}
-
-// getObjectTags is GET ?tagging of an object, which has no tags.
-func (q *request) getObjectTags() error {
-	if _, _, err := q.findObject(); err != nil {
-		return err
-	}
-	q.writeXML(http.StatusOK, []byte("<Tagging "+namespace+"><TagSet/></Tagging>"))
-	return nil
 }

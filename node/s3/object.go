@@ -2,6 +2,7 @@ package s3
 
 import (
 	"cmp"
+	"encoding/base64"
 	"encoding/hex"
 	"fmt"
 	"net/http"
@@ -10,7 +11,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
+	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/bucket/tree"
 	"github.com/floe-storage/floe/node/s3/checksum"
 	"github.com/floe-storage/floe/node/s3/s3error"
@@ -24,6 +27,7 @@ const (
 	propertyTag      = propertyPrefix + "etag"
 	propertyParts    = propertyPrefix + "parts"    // sizes of the parts, see formatSizes
 	propertyChecksum = propertyPrefix + "checksum" // ALGORITHM:VALUE:TYPE
+	bytesPrefix      = propertyPrefix + "bytes:"   // before the name of a property in base64
 
 	metaPrefix  = "x-amz-meta-"
 	maxMetadata = 2 << 10 // bytes of names and values
@@ -68,6 +72,19 @@ func tagOf(x tree.Entry) string {
 // isUpload reports whether a file was stored through S3.
 func isUpload(x tree.Entry) bool { return propertyOf(x, propertyTag) != "" }
 
+// newObject returns the entry of the object that a request wants to put into a bucket.
+func (q *request) newObject(b *bucket.Bucket) (tree.Entry, error) {
+	if err := checkOptions(q.Header, b.Public()); err != nil {
+		return tree.Entry{}, err
+	}
+	x, err := newEntry(q.key, q.Header)
+	if err != nil {
+		return x, err
+	}
+	err = q.setHeaderTags(b, &x)
+	return x, err
+}
+
 // newEntry returns the entry of an object that has the metadata of these headers.
 func newEntry(key string, h http.Header) (tree.Entry, error) {
 	path, err := pathOf(key)
@@ -87,6 +104,11 @@ func setKey(x *tree.Entry, key string) error {
 	if keyOf(*x) != key || tree.Normalize(key) != key { // a bucket of format 1 normalizes the path
 		setProperty(x, propertyKey, key)
 	}
+	return checkRoom(x)
+}
+
+// checkRoom returns an error if an entry has too many properties, or too long ones.
+func checkRoom(x *tree.Entry) error {
 	if x.Check() != nil {
 		return s3error.ErrMetadataTooLarge
 	}
@@ -101,11 +123,11 @@ func setHeaders(x *tree.Entry, h http.Header) error {
 		if !ok {
 			continue
 		}
-		value := strings.ToValidUTF8(strings.Join(values, ","), "\uFFFD")
+		value := strings.Join(values, ",")
 		if size += len(name) + len(value); size > maxMetadata || strings.HasPrefix(name, propertyPrefix) {
 			return s3error.ErrMetadataTooLarge.With("MaxSizeAllowed", strconv.Itoa(maxMetadata))
 		}
-		x.Properties = append(x.Properties, tree.Property{Key: name, Value: value})
+		x.Properties = append(x.Properties, headerProperty(name, value))
 	}
 	for _, name := range storedHeaders() {
 		value := h.Get(name)
@@ -113,7 +135,7 @@ func setHeaders(x *tree.Entry, h http.Header) error {
 			value = withoutChunked(value)
 		}
 		if value != "" {
-			x.Properties = append(x.Properties, tree.Property{Key: propertyPrefix + strings.ToLower(name), Value: value})
+			x.Properties = append(x.Properties, headerProperty(propertyPrefix+strings.ToLower(name), value))
 		}
 	}
 	if to := h.Get("X-Amz-Website-Redirect-Location"); to != "" && !strings.HasPrefix(to, "/") &&
@@ -125,6 +147,23 @@ func setHeaders(x *tree.Entry, h http.Header) error {
 		x.Modified = at
 	}
 	return nil
+}
+
+// headerProperty returns the property that keeps the bytes of a header. Properties are UTF-8, and headers need not be.
+func headerProperty(key, value string) tree.Property {
+	if utf8.ValidString(value) {
+		return tree.Property{Key: key, Value: value}
+	}
+	return tree.Property{Key: bytesPrefix + key, Value: base64.StdEncoding.EncodeToString([]byte(value))}
+}
+
+// formatModified returns the Last-Modified of a version. It is never in the future, whatever the writer's clock said.
+func formatModified(v tree.Version) string {
+	at := v.Written
+	if now := time.Now(); at.After(now) {
+		at = now
+	}
+	return at.UTC().Format(http.TimeFormat)
 }
 
 // withoutChunked removes the encoding aws-chunked, which belongs to the transfer and not to the object.
@@ -152,10 +191,13 @@ func modifiedTime(x tree.Entry) (time.Time, bool) {
 // writeMetadata sets the headers that describe an object.
 func writeMetadata(h http.Header, v tree.Version) {
 	h.Set("Content-Type", cmp.Or(v.Type, defaultType))
-	h.Set("Last-Modified", v.Written.UTC().Format(http.TimeFormat))
+	h.Set("Last-Modified", formatModified(v))
 	h.Set("ETag", tagOf(v.Entry))
 	h.Set("Accept-Ranges", "bytes")
 	for _, p := range v.Properties {
+		if key, ok := strings.CutPrefix(p.Key, bytesPrefix); ok {
+			p = tree.Property{Key: key, Value: string(decodeSum(p.Value))}
+		}
 		name, own := strings.CutPrefix(p.Key, propertyPrefix)
 		if header := textproto.CanonicalMIMEHeaderKey(name); own && slices.Contains(storedHeaders(), header) {
 			h.Set(header, p.Value)

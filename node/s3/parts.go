@@ -61,6 +61,7 @@ type objectSum struct{ Algorithm, Value, Kind string }
 type finishedParts struct {
 	tag      string
 	checksum objectChecksum
+	stored   storedObject
 }
 
 // uploadedPart is a part of an upload.

@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/floe-storage/floe/node/bucket"
 	"github.com/floe-storage/floe/node/bucket/tree"
@@ -17,9 +16,6 @@ import (
 
 // putObject is PUT of an object.
 func (q *request) putObject() error {
-	if err := q.refuseOptions(); err != nil {
-		return err
-	}
 	b, err := q.openBucket()
 	if err != nil {
 		return err
@@ -27,7 +23,7 @@ func (q *request) putObject() error {
 	if q.Header.Get("X-Amz-Copy-Source") != "" {
 		return q.copyObject(b)
 	}
-	entry, err := newEntry(q.key, q.Header)
+	entry, err := q.newObject(b)
 	if err != nil {
 		return err
 	}
@@ -60,7 +56,7 @@ func (q *request) putObject() error {
 		return err
 	}
 	body.fillEntry(&entry)
-	cost, err := q.storeUpload(b, bucket.Upload{
+	stored, err := q.storeObject(b, bucket.Upload{
 		Entry: entry, Hashed: true, Fixed: true, If: condition,
 		Open: func() (io.ReadCloser, error) { return io.NopCloser(f.Reader()), nil },
 	})
@@ -71,41 +67,8 @@ func (q *request) putObject() error {
 	h.Set("ETag", tagOf(entry))
 	h.Set("X-Amz-Object-Size", strconv.FormatInt(entry.Size, 10))
 	body.checksum.writeHeaders(h)
-	q.writeStored(b, cost)
+	q.writeStored(b, stored)
 	q.w.WriteHeader(http.StatusOK)
-	return nil
-}
-
-// writeStored sets the headers that say what an object costs and until when its bucket is paid.
-func (q *request) writeStored(b *bucket.Bucket, cost uint64) {
-	h := q.w.Header()
-	h.Set("X-Floe-Cost", strconv.FormatUint(cost, 10))
-	if end, ok := q.gateway.paidUntil(q.Context(), b); ok {
-		h.Set("X-Amz-Expiration", `expiry-date="`+end.UTC().Format(http.TimeFormat)+`", rule-id="paid"`)
-	}
-}
-
-// refuseOptions returns an error if an upload asks for functions that are not there. Ignoring them would mislead the
-// client.
-func (q *request) refuseOptions() error {
-	h := q.Header
-	switch acl := h.Get("X-Amz-Acl"); acl {
-	case "", "private", "bucket-owner-full-control":
-	default:
-		return s3error.ErrNoACLs
-	}
-	for name := range h {
-		name = strings.ToLower(name)
-		switch {
-		case strings.HasPrefix(name, "x-amz-grant-"):
-			return s3error.ErrNoACLs
-		case strings.HasPrefix(name, "x-amz-object-lock-"):
-			return s3error.ErrNoLock
-		case strings.HasPrefix(name, "x-amz-server-side-encryption") && h.Get(name) != "AES256",
-			strings.HasPrefix(name, "x-amz-tagging") && name == "x-amz-tagging" && h.Get(name) != "":
-			return s3error.ErrHeaderNotImplemented.With("Header", name)
-		}
-	}
 	return nil
 }
 
@@ -124,9 +87,6 @@ func (q *request) copySource() (*bucket.Bucket, tree.Version, error) {
 	if _, err := pathOf(key); err != nil {
 		return nil, tree.Version{}, s3error.InvalidArgument("x-amz-copy-source", header, "Invalid copy source object key")
 	}
-	if version != "" && version != nullVersion {
-		return nil, tree.Version{}, s3error.ErrNoSuchVersion.With("VersionId", version)
-	}
 	if want := q.Header.Get("X-Amz-Source-Expected-Bucket-Owner"); want != "" && !q.isOwner(want) {
 		return nil, tree.Version{}, s3error.ErrAccessDenied
 	}
@@ -134,9 +94,21 @@ func (q *request) copySource() (*bucket.Bucket, tree.Version, error) {
 	if err != nil {
 		return nil, tree.Version{}, err
 	}
-	v, err := lookupObject(b, key)
+	v, err := lookupVersion(b, key, version)
+	if before, id, ok := strings.Cut(key, "?versionId="); ok && version == "" && err != nil { // some clients encode all of it
+		version = id
+		v, err = lookupVersion(b, before, version)
+	}
 	if err != nil {
-		return nil, tree.Version{}, err
+		return nil, v, err
+	}
+	if v.Kind == tree.Removed && version != "" {
+		return nil, v, s3error.InvalidRequest("The source of a copy request may not specifically refer to a delete marker by version id.")
+	}
+	versioningOf(b).writeID(q.w.Header(), "X-Amz-Copy-Source-Version-Id", v)
+	v, ok := contentOf(b, v)
+	if !ok {
+		return nil, v, s3error.ErrNoSuchKey.With("Key", key)
 	}
 	return b, v, checkConditions(q.Header, copyPrefix, v)
 }
@@ -152,7 +124,15 @@ func (q *request) copyObject(to *bucket.Bucket) error {
 	if err != nil {
 		return err
 	}
-	entry, err := q.copyEntry(from == to, v)
+	entry, err := q.copyEntry(from, to, v)
+	if err != nil {
+		return err
+	}
+	if q.Header.Get("X-Amz-Tagging-Directive") == "REPLACE" {
+		err = q.setHeaderTags(to, &entry)
+	} else {
+		err = setTags(to, &entry, tagsOf(v))
+	}
 	if err != nil {
 		return err
 	}
@@ -163,19 +143,19 @@ func (q *request) copyObject(to *bucket.Bucket) error {
 	if err := q.copyChecksum(from, v, &entry); err != nil {
 		return err
 	}
-	var cost uint64
+	var stored storedObject
 	return q.answerSlowly(func() (any, error) {
 		var err error
-		cost, err = q.storeUpload(to, bucket.Upload{
+		stored, err = q.storeObject(to, bucket.Upload{
 			Entry: entry, Hashed: true, If: condition,
 			Open: func() (io.ReadCloser, error) { return openContent(q.Context(), from, v, 0, v.Size) },
 		})
-		return &copyObjectResult{ETag: tagOf(entry), LastModified: formatTime(time.Now()), checksumFields: checksumOf(entry).toFields()}, err
-	}, func() { q.writeStored(to, cost) })
+		return &copyObjectResult{ETag: tagOf(entry), LastModified: formatTime(stored.Written), checksumFields: checksumOf(entry).toFields()}, err
+	}, func() { q.writeStored(to, stored) })
 }
 
 // copyEntry returns the entry of a copy: with the metadata of its source or of the request.
-func (q *request) copyEntry(same bool, v tree.Version) (tree.Entry, error) {
+func (q *request) copyEntry(from, to *bucket.Bucket, v tree.Version) (tree.Entry, error) {
 	directive := cmp.Or(q.Header.Get("X-Amz-Metadata-Directive"), "COPY")
 	if directive != "COPY" && directive != "REPLACE" {
 		return tree.Entry{}, s3error.InvalidArgument("x-amz-metadata-directive", directive, "Unknown metadata directive.")
@@ -183,12 +163,15 @@ func (q *request) copyEntry(same bool, v tree.Version) (tree.Entry, error) {
 	if tagging := q.Header.Get("X-Amz-Tagging-Directive"); tagging != "" && tagging != "COPY" && tagging != "REPLACE" {
 		return tree.Entry{}, s3error.InvalidArgument("x-amz-tagging-directive", tagging, "Unknown tagging directive.")
 	}
-	entry, err := newEntry(q.key, q.Header)
+	entry, err := q.newObject(to)
 	if err != nil {
 		return entry, err
 	}
 	if directive == "COPY" {
-		if same && entry.Path == v.Path && q.Header.Get("X-Amz-Storage-Class") == "" && q.Header.Get("X-Amz-Checksum-Algorithm") == "" {
+		source, _ := url.PathUnescape(q.Header.Get("X-Amz-Copy-Source")) // it was checked
+		isNew := strings.Contains(source, "?versionId=") ||
+			q.Header.Get("X-Amz-Storage-Class")+q.Header.Get("X-Amz-Checksum-Algorithm")+q.Header.Get(encryptionHeader) != ""
+		if from == to && entry.Path == v.Path && !isNew {
 			return entry, s3error.ErrCopyToItself
 		}
 		copied := v.Entry

@@ -19,49 +19,19 @@ const (
 // resourceType returns what S3's errors call the level.
 func (l resourceLevel) resourceType() string { return [...]string{"SERVICE", "BUCKET", "OBJECT"}[l] }
 
-// route is an operation of S3.
+// route is an operation of S3. Its lists have spaces between their names. All operations are in operations.go.
 type route struct {
 	level   resourceLevel
 	method  string
-	queries string // parameters that the query must have, separated by spaces
-	writes  bool
-	creates bool // the bucket is new
-	form    bool // the body has a signature of its own
+	queries string // parameters that the query must have
+	params  string // other parameters that it understands
+	headers string // that it understands besides commonHeaders, in lower case
+	creates bool   // the bucket is new
+	form    bool   // the body has a signature of its own
 	run     func(*request) error
 }
 
-// listRoutes returns all operations. The first one that fits counts.
-func listRoutes() []route {
-	get, put, post, del := http.MethodGet, http.MethodPut, http.MethodPost, http.MethodDelete
-	routes := []route{
-		{level: atService, method: get, run: (*request).listBuckets},
-
-		{level: atObject, method: put, queries: "uploadId partNumber", writes: true, run: (*request).putPart},
-		{level: atObject, method: get, queries: "uploadId", run: (*request).listParts},
-		{level: atObject, method: del, queries: "uploadId", writes: true, run: (*request).abortUpload},
-		{level: atObject, method: post, queries: "uploadId", writes: true, run: (*request).completeUpload},
-		{level: atObject, method: post, queries: "uploads", writes: true, run: (*request).createUpload},
-		{level: atObject, method: get, queries: "attributes", run: (*request).getAttributes},
-
-		{level: atBucket, method: get, queries: "location", run: (*request).getLocation},
-		{level: atBucket, method: get, queries: "uploads", run: (*request).listUploads},
-		{level: atBucket, method: get, queries: "versions", run: (*request).listVersions},
-		{level: atBucket, method: post, queries: "delete", writes: true, run: (*request).deleteObjects},
-	}
-	routes = append(routes, missingFeatures()...)
-	return append(routes,
-		route{level: atBucket, method: get, run: (*request).listObjects},
-		route{level: atBucket, method: http.MethodHead, run: (*request).headBucket},
-		route{level: atBucket, method: put, writes: true, creates: true, run: (*request).createBucket},
-		route{level: atBucket, method: del, writes: true, run: (*request).deleteBucket},
-		route{level: atBucket, method: post, writes: true, form: true, run: (*request).postForm},
-
-		route{level: atObject, method: get, run: (*request).getObject},
-		route{level: atObject, method: http.MethodHead, run: (*request).getObject},
-		route{level: atObject, method: put, writes: true, run: (*request).putObject},
-		route{level: atObject, method: del, writes: true, run: (*request).deleteObject},
-	)
-}
+func (r *route) writes() bool { return r.method != http.MethodGet && r.method != http.MethodHead }
 
 // checkCombination returns an error if a request mixes what belongs to different operations.
 func (q *request) checkCombination() error {
@@ -75,6 +45,7 @@ func (q *request) checkCombination() error {
 	case q.Method == http.MethodPut && q.hasQueries("partNumber") && !q.hasQueries("uploadId"):
 		return s3error.InvalidArgument("partNumber", "partNumber", "This operation does not accept partNumber without uploadId")
 	case q.Method == http.MethodPut && q.hasQueries("uploadId") && !q.hasQueries("partNumber"):
+		q.w.Header().Set("Allow", "GET, POST, DELETE")
 		return s3error.ErrMethodNotAllowed.With("Method", q.Method).With("ResourceType", "UPLOAD")
 	case q.Method == http.MethodGet && q.hasQueries("uploads"):
 		return s3error.InvalidRequest("Key is not expected for the GET method ?uploads subresource")
@@ -96,12 +67,17 @@ func (q *request) findRoute() (*route, error) {
 	if q.bucket == "" {
 		at = atService
 	}
+	var methods []string
 	for i := range q.gateway.routes {
 		r := &q.gateway.routes[i]
 		if r.level == at && r.method == q.Method && q.hasQueries(r.queries) {
 			return r, nil
 		}
+		if r.level == at && r.queries == "" {
+			methods = append(methods, r.method)
+		}
 	}
+	q.w.Header().Set("Allow", strings.Join(methods, ", "))
 	return nil, s3error.ErrMethodNotAllowed.With("Method", q.Method).With("ResourceType", at.resourceType())
 }
 

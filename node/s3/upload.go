@@ -20,13 +20,11 @@ import (
 
 // createUpload is POST ?uploads: it begins an upload in parts.
 func (q *request) createUpload() error {
-	if err := q.refuseOptions(); err != nil {
+	b, err := q.openBucket()
+	if err != nil {
 		return err
 	}
-	if _, err := q.openBucket(); err != nil {
-		return err
-	}
-	entry, err := newEntry(q.key, q.Header)
+	entry, err := q.newObject(b)
 	if err != nil {
 		return err
 	}
@@ -42,6 +40,7 @@ func (q *request) createUpload() error {
 		q.w.Header().Set("X-Amz-Checksum-Algorithm", sum.Algorithm)
 		q.w.Header().Set("X-Amz-Checksum-Type", sum.Kind)
 	}
+	writeEncryption(q.w.Header(), b)
 	return q.answerXML(&createUploadResult{Bucket: q.bucket, Key: q.key, UploadID: u.ID})
 }
 
@@ -80,9 +79,11 @@ func parsePartNumber(text string) (int, error) {
 
 // putPart is PUT ?partNumber&uploadId: it stores a part, or a copy of a part of an object.
 func (q *request) putPart() error {
-	if _, err := q.openBucket(); err != nil {
+	b, err := q.openBucket()
+	if err != nil {
 		return err
 	}
+	writeEncryption(q.w.Header(), b)
 	number, err := parsePartNumber(q.queryParam("partNumber"))
 	if err != nil {
 		return err
@@ -223,15 +224,10 @@ func (q *request) listParts() error {
 		return err
 	}
 	marker := 0
-	if text := q.queryParam("part-number-marker"); text != "" {
-		n, err := strconv.ParseInt(text, 10, 32)
-		if err != nil {
-			return s3error.InvalidArgument("part-number-marker", text, "Provided %s not an integer or within integer range", text)
+	if q.queryParam("part-number-marker") != "" {
+		if marker, err = q.parseLimit("part-number-marker", math.MaxInt32); err != nil {
+			return err
 		}
-		if n < 0 {
-			return s3error.InvalidArgument("part-number-marker", text, "Argument part-number-marker must be an integer between 0 and %d", math.MaxInt32)
-		}
-		marker = int(n)
 	}
 	u, err := q.gateway.parts.findOpen(q.bucket, q.key, q.queryParam("uploadId"))
 	if err != nil {
@@ -258,6 +254,9 @@ func (q *request) listParts() error {
 	return q.answerXML(answer)
 }
 
+// uploadIDLetters are those that the ID of an upload can have.
+const uploadIDLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"
+
 // listUploads is GET ?uploads.
 func (q *request) listUploads() error {
 	if _, err := q.openBucket(); err != nil {
@@ -277,6 +276,9 @@ func (q *request) listUploads() error {
 		keys[i] = u.Key
 	}
 	marker, idMarker := q.queryParam("key-marker"), q.queryParam("upload-id-marker")
+	if marker != "" && strings.Trim(idMarker, uploadIDLetters) != "" {
+		return s3error.InvalidArgument("upload-id-marker", idMarker, "Invalid uploadId marker")
+	}
 	answer := &uploadsResult{
 		Bucket: q.bucket, KeyMarker: encode(marker), UploadIDMarker: idMarker, Delimiter: encode(q.queryParam("delimiter")), Prefix: encode(q.queryParam("prefix")),
 		EncodingType: q.queryParam("encoding-type"), MaxUploads: limit,

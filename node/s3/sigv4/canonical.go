@@ -30,6 +30,10 @@ func canonicalHeader(r *http.Request, name string) string {
 	case name == "transfer-encoding" && len(values) == 0:
 		values = r.TransferEncoding
 	}
+	return canonicalValues(values)
+}
+
+func canonicalValues(values []string) string {
 	out := make([]string, len(values))
 	for i, v := range values {
 		out[i] = strings.Join(strings.Fields(v), " ")
@@ -38,17 +42,28 @@ func canonicalHeader(r *http.Request, name string) string {
 }
 
 func canonicalQuery(q url.Values) string {
-	var pairs []string
+	var pairs [][2]string
 	for name, values := range q {
 		if name == "X-Amz-Signature" {
 			continue
 		}
 		for _, v := range values {
-			pairs = append(pairs, Encode(name, "")+"="+Encode(v, ""))
+			pairs = append(pairs, [2]string{Encode(name, ""), Encode(v, "")})
 		}
 	}
-	slices.Sort(pairs)
-	return strings.Join(pairs, "&")
+	slices.SortFunc(pairs, comparePairs)
+	return strings.Join(joinPairs(pairs, "="), "&")
+}
+
+// comparePairs orders by name, and then by value. Whole texts have another order if one name begins with another.
+func comparePairs(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
+
+func joinPairs(pairs [][2]string, between string) []string {
+	texts := make([]string, len(pairs))
+	for i, pair := range pairs {
+		texts[i] = pair[0] + between + pair[1]
+	}
+	return texts
 }
 
 // Encode writes all bytes except letters, digits, -, ., _, ~ and those in keep as %XX.

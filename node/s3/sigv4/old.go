@@ -73,13 +73,7 @@ func verifyOldPolicy(fields map[string]string, secrets Lookup) (keyID string, er
 // host.
 func oldTextToSign(r *http.Request, bucket, expires string) string {
 	lines := []string{r.Method, r.Header.Get("Content-MD5"), r.Header.Get("Content-Type"), expires}
-	var headers []string
-	for name := range r.Header {
-		if name = strings.ToLower(name); strings.HasPrefix(name, "x-amz-") {
-			headers = append(headers, name+":"+canonicalHeader(r, name))
-		}
-	}
-	slices.Sort(headers)
+	headers := oldAmazonHeaders(r)
 	resource := r.URL.EscapedPath()
 	if bucket != "" {
 		resource = "/" + bucket + resource
@@ -98,6 +92,21 @@ func oldTextToSign(r *http.Request, bucket, expires string) string {
 		resource += "?" + strings.Join(signed, "&")
 	}
 	return strings.Join(append(append(lines, headers...), resource), "\n")
+}
+
+// oldAmazonHeaders returns the lines for the x-amz- headers. Those in the query count too, or anybody could add some to a link.
+// One that is also a header with the same value counts once.
+func oldAmazonHeaders(r *http.Request) []string {
+	var pairs [][2]string
+	for _, fields := range []map[string][]string{r.Header, r.URL.Query()} {
+		for name, values := range fields {
+			if name = strings.ToLower(name); strings.HasPrefix(name, "x-amz-") {
+				pairs = append(pairs, [2]string{name, canonicalValues(values)})
+			}
+		}
+	}
+	slices.SortFunc(pairs, comparePairs)
+	return joinPairs(slices.Compact(pairs), ":")
 }
 
 // signedByOld lists the parameters that version 2 signs.
