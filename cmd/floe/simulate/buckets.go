@@ -28,9 +28,9 @@ killed or cut off, others may act, or an epoch may end. A stranger hands over bu
 with the same name. After each step, a machine with nothing but the key must see what
 a plain model says, and read every byte.
 
-Buckets, clients and the ledger's rules are the real ones. There is no consensus, and one
-node holds all shards in memory. The seed also decides whether the bucket is public, has
-the format of earlier releases, or begins under earlier rules.
+Buckets, clients and the ledger's rules are the real ones. There is no consensus, and
+one node holds all shards in memory. The seed also decides whether the bucket is
+public, has the format of earlier releases, or begins under earlier rules.
 
 The first violation ends the run. Standard error then has the steps that led to it.
 Standard output says the verdict in a line, or with --json as one object.` + cli.ExitHelp(cli.ExitPromise),
