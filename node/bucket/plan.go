@@ -76,7 +76,10 @@ func (b *Bucket) planChange(ctx context.Context, now *bucketState, uploads []Upl
 	if err != nil {
 		return nil, err
 	}
-	p.sortUploads(now.tree, since, func(v tree.Version) bool { return v.Kind != tree.File || kept[v.Content.Blob].isCertified() })
+	p.sortUploads(now.tree, since, func(v tree.Version) bool {
+		isOwn := v.Height > now.history.Received // an earlier owner can claim any hash
+		return v.Kind != tree.File || isOwn && kept[v.Content.Blob].isCertified()
+	})
 	return p, nil
 }
 
