@@ -179,7 +179,7 @@ var rooms = map[string][]string{
 	"node/devnet/load":     {"shard"},
 	"node/devnet/strain":   {"node/socket", "p2p", "p2p/brake"},
 	"node/sim": {
-		"access/envelope", "access/policy", "access/request", "audit", "audit/rehearse", "shard", "shard/merkle", "shard/shardtest", "shard/store", "committee", "committee/bls", "committee/comet", "committee/ledger", "committee/ledgerrpc", "committee/light",
+		"access/curve", "access/envelope", "access/keygen", "access/policy", "access/request", "audit", "audit/rehearse", "shard", "shard/merkle", "shard/shardtest", "shard/store", "committee", "committee/bls", "committee/comet", "committee/ledger", "committee/ledgerrpc", "committee/light",
 		"p2p", "p2p/exchange", "p2p/links", "p2p/wire", "repair",
 		"node", "node/admin", "node/auditor", "node/client", "node/httpapi", "node/keyclient", "node/keyholder", "node/orders", "node/sim/adversary", "node/sim/audit", "node/sim/books", "node/sim/report",
 	},
