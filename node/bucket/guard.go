@@ -20,7 +20,7 @@ import (
 // transaction if that state no longer holds: see [ledger.GuardPool]. The marks of a blob say what it changes:
 //
 //	0 to 255    a keyed hash of each path that it has an entry for; conditions depend on these
-//	256 to 509  a hash of each other blob that it refers to; the deletion of that blob depends on it
+//	256 to 509  a hash of each blob that it refers to, or of itself if it is a file; that blob's deletion depends on it
 //	510         it is a copy for links
 //	511         it is a checkpoint, which refers to any blob
 //
@@ -160,11 +160,19 @@ func (g *blobGuard) messages(ctx context.Context) ([]ledger.Message, error) {
 		return nil, nil
 	}
 	if guard.Touches != (ledger.Marks{}) {
-		for _, id := range needs {
+		for _, id := range slices.Concat(needs, g.itself()) {
 			guard.Touches.Add(blobMark(id))
 		}
 	}
 	return []ledger.Message{guard}, nil
+}
+
+// itself returns the blob if it is a file. An interrupted upload may have registered it long ago, so a cleaner may be about to
+// delete it.
+func (g *blobGuard) itself() []shard.BlobID {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.Clone(g.admitted[max(len(g.admitted)-1, 0):])
 }
 
 // partMessages is the [client.FileOptions.PartGuard] of all files. It gives the parts no marks.

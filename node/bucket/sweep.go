@@ -65,6 +65,8 @@ func (c *cleaning) sweep(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		// What was missing or not certified before this state may have been stored since, and may have parts.
+		maps.DeleteFunc(c.objects, func(_ shard.BlobID, o *poolObject) bool { return !o.isCertified() })
 		deleted := c.done.Blobs
 		unneeded, err := c.findUnneeded(ctx, &now)
 		if err == nil {
@@ -176,7 +178,8 @@ func (c *cleaning) listNeeded(ctx context.Context, now *bucketState, candidates 
 		}
 	}
 	maps.DeleteFunc(needed, func(_ shard.BlobID, isNeeded bool) bool { return !isNeeded })
-	if !hasRole(roleNone) {
+	// Without encryption, a whole file and a part of another one are the same blob if they have the same bytes.
+	if mayHaveParts := hasRole(roleNone) || now.about.isPublic() && hasRole(roleFile); !mayHaveParts {
 		return needed, nil
 	}
 	all, err := c.withParts(ctx, slices.Collect(maps.Keys(needed)))
