@@ -50,7 +50,7 @@ func (r *bucketRead) readCheckpoint(ctx context.Context) error {
 func (r *bucketRead) fetchCheckpoint(ctx context.Context, id committee.ObjectID) (*poolBlob, error) {
 	b := r.bucket
 	m := b.members[id]
-	if m == nil {
+	if m == nil || m.height <= r.listing.base { // it would hide the changes that follow
 		return nil, fmt.Errorf("%w: checkpoint %v claims heights after its own", tree.ErrMalformed, id)
 	}
 	if m.plain && m.data != nil {

@@ -43,6 +43,7 @@ type poolListing struct {
 
 	anchor, checkpoint ledger.PinnedBlob // the latest; zero: none is pinned
 	base               uint64            // the height of the checkpoint
+	pins               int
 
 	// blobs has the objects to read, with their numbers in the log.
 	blobs map[committee.ObjectID]uint64
@@ -83,7 +84,6 @@ func (l *poolListing) readHead(r ledger.Reader, id committee.ObjectID) (err erro
 	if l.history, err = ledger.ReadPoolHistory(r, id); err != nil {
 		return err
 	}
-	pins := 0
 	err = ledger.AscendPinned(r, id, func(p ledger.PinnedBlob) bool {
 		switch {
 		case string(p.Pin) == string(pinAnchor) && p.Number > l.anchor.Number:
@@ -91,10 +91,10 @@ func (l *poolListing) readHead(r ledger.Reader, id committee.ObjectID) (err erro
 		case len(p.Pin) == len(checkpointPin(0)) && p.Pin[0] == pinCheckpoint && p.Number > l.checkpoint.Number:
 			l.checkpoint, l.base = p, binary.LittleEndian.Uint64(p.Pin[1:])
 		}
-		pins++
-		return pins <= maxPins
+		l.pins++
+		return l.pins <= maxPins
 	})
-	if pins > maxPins {
+	if l.pins > maxPins {
 		return fmt.Errorf("%w: its pool has more than %d pinned blobs", errNotBucket, maxPins)
 	}
 	return err

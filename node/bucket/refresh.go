@@ -72,6 +72,7 @@ func (r *bucketRead) run(ctx context.Context) (err error) {
 	}
 	r.now = r.was
 	r.now.height, r.now.readAt, r.now.logged, r.now.pool, r.now.history = l.height, began, l.logged, l.pool, l.history
+	r.now.pins = l.pins
 	if r.blobs, err = b.resolveObjects(ctx, l.blobs, l.height); err != nil {
 		return err
 	}

@@ -177,6 +177,9 @@ func adopted(now *bucketState, name string) (*bucketDescription, error) {
 	if now.standing() != HandedOver {
 		return &next, nil
 	}
+	if now.pins > maxPins/2 { // a few checkpoints later, nobody could read it
+		return nil, fmt.Errorf("its pool has %d pinned blobs, which no bucket needs; copy the files into a bucket of your own", now.pins)
+	}
 	next = bucketDescription{name: name, format: signedFormat, retention: KeepForever}
 	if now.about.isPublic() {
 		return &next, nil

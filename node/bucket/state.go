@@ -16,6 +16,7 @@ type bucketState struct {
 	logged  bool // the ledger has a log of the pool, and guards transactions
 	pool    ledger.Pool
 	history ledger.PoolHistory
+	pins    int // how many blobs of the pool are pinned
 
 	about  *bucketDescription
 	anchor *poolBlob
