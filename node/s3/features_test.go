@@ -112,6 +112,7 @@ func (f featureTest) tryUnknown() {
 	} {
 		f.expect(http.StatusNotImplemented, "NotImplemented", r[0], r[1], nil, r[2:]...)
 	}
+	f.expect(http.StatusBadRequest, "InvalidArgument", put, "/k", nil, "X-Amz-Copy-Source", "")
 	f.expectContent("/k?v=2&17&x-id=GetObject", "precious")
 }
 
@@ -290,6 +291,7 @@ func (f featureTest) tryLifecycle() {
 	}
 	const expiry = "<Expiration><Days>3</Days></Expiration>"
 	f.expect(http.StatusNotImplemented, "", put, "?lifecycle", []byte(rules("<Filter><Suffix>.tmp</Suffix></Filter>"+expiry)))
+	f.expect(http.StatusBadRequest, "MalformedXML", put, "?lifecycle", []byte(rules("<Filter>log</Filter>"+expiry)))
 	f.setVersioning("Enabled")
 	f.ok(put, "?lifecycle", rules("<Filter><And><Prefix>log</Prefix><Tag><Key>a</Key><Value>1</Value></Tag></And></Filter>"+expiry))
 	outside := f.ok(put, "/other", "x", "X-Amz-Tagging", "a=1").Header.Get(versionID)
@@ -298,6 +300,9 @@ func (f featureTest) tryLifecycle() {
 		f.t.Errorf("the expiry is %s", got)
 	}
 	after(2)
+	if err := f.gateway.ApplyLifecyclesByClock(f.t.Context(), time.Now().AddDate(1, 0, 0)); err != nil {
+		f.t.Fatal(err)
+	}
 	f.expectContent("/log1", "x")
 	after(4)
 	f.expect(http.StatusNotFound, "NoSuchKey", get, "/log1", nil)

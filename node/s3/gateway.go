@@ -91,7 +91,11 @@ func (g *Gateway) Run(ctx context.Context) error {
 			return nil
 		case <-next.C:
 		}
-		if err := g.applyLifecycles(ctx, time.Now()); err != nil && ctx.Err() == nil {
+		clock, err := g.readClock(ctx, time.Now())
+		if err == nil {
+			err = g.applyLifecycles(ctx, clock)
+		}
+		if err != nil && ctx.Err() == nil {
 			g.log.WarnContext(ctx, "lifecycle rules were not applied; the next attempt is in an hour", "err", err)
 		}
 		next.Reset(time.Hour)

@@ -27,6 +27,7 @@ type lifecycleConfiguration struct {
 	namespaced
 	Rules  []lifecycleRule `xml:"Rule"`
 	Others otherElements   `xml:",any"`
+	Sent   []byte          `xml:",innerxml"` // until it is prepared
 }
 
 type lifecycleRule struct {
@@ -68,9 +69,10 @@ type uploadExpiry struct {
 }
 
 func (c *lifecycleConfiguration) prepare(b *bucket.Bucket) error {
-	if err := c.check(); err != nil {
+	if err := firstError(c.check(), checkRuleShape(c.Sent)); err != nil {
 		return err
 	}
+	c.Sent = nil
 	for i := range c.Rules {
 		if r := &c.Rules[i]; r.ID == "" {
 			r.ID = rand.Text()

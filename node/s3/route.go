@@ -42,6 +42,8 @@ func (q *request) checkCombination() error {
 		return nil
 	}
 	switch {
+	case q.Header.Values("X-Amz-Copy-Source") != nil && q.Header.Get("X-Amz-Copy-Source") == "": // or it stores an empty object
+		return s3error.InvalidArgument("x-amz-copy-source", "", "Copy Source must mention the source bucket and key: sourcebucket/sourcekey")
 	case q.Method == http.MethodPut && q.hasQueries("partNumber") && !q.hasQueries("uploadId"):
 		return s3error.InvalidArgument("partNumber", "partNumber", "This operation does not accept partNumber without uploadId")
 	case q.Method == http.MethodPut && q.hasQueries("uploadId") && !q.hasQueries("partNumber"):
