@@ -42,7 +42,7 @@ func (i *Identity) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
 			return fileKey, nil
 		}
 		public, key, err := i.Derive(l)
-		if err != nil && spareErr != nil { // the lock's own key may be dead, which is no news
+		if err != nil && !errors.Is(err, ErrDenied) && spareErr != nil { // the lock's own key may be dead, which is no news
 			err = spareErr
 		}
 		if errors.Is(err, ErrDenied) {

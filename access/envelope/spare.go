@@ -41,7 +41,8 @@ func (l Lock) WithSpare(spare string) (Lock, bool) {
 }
 
 // openSpares returns the file's key if a spare for a lock gives it. Anybody may have made a spare, so the header has to
-// confirm the key. Without such a spare, the key is nil, and the error is the first that says why one could not be tried.
+// confirm the key. Without such a spare, the key is nil, and the error is the policy's refusal, or else the first that says
+// why one could not be tried.
 func (i *Identity) openSpares(l Lock) ([]byte, error) {
 	if i.Spares == nil {
 		return nil, nil
@@ -56,7 +57,8 @@ func (i *Identity) openSpares(l Lock) ([]byte, error) {
 		public, key, err := i.Derive(spare)
 		if err != nil {
 			failed[spare.Key] = true
-			if fault == nil && !errors.Is(err, ErrNoSuchKey) {
+			saysMore := fault == nil || errors.Is(err, ErrDenied)
+			if saysMore && !errors.Is(err, ErrNoSuchKey) {
 				fault = err
 			}
 			continue

@@ -40,6 +40,7 @@ func TestOnlyASpareWithTheKeyOfTheFileOpensIt(t *testing.T) {
 	otherPolicy := lock
 	otherPolicy.Item.Policy[0]++
 	ofOtherPolicy := mustHave(envelope.NewSpare(header, otherPolicy, author, next.Public()))
+	ofDeadKey := mustHave(envelope.NewSpare(header, lock, author, dead.Public()))
 	wrong := []string{"", "nonsense", right[:100], ofOtherKey, ofOtherFile, ofOtherPolicy}
 	for name, tt := range map[string]struct {
 		spares []string
@@ -50,6 +51,7 @@ func TestOnlyASpareWithTheKeyOfTheFileOpensIt(t *testing.T) {
 		"wrong ones":                 {spares: wrong, want: errDeadKey},
 		"the right one after these":  {spares: append(wrong, right)},
 		"the policy does not let in": {spares: []string{right}, denied: true, want: envelope.ErrDenied},
+		"nor behind a dead spare":    {spares: []string{ofDeadKey, right}, denied: true, want: envelope.ErrDenied},
 	} {
 		reader := &envelope.Identity{
 			Spares: func(envelope.Lock) ([]byte, []string, error) { return header, tt.spares, nil },
@@ -71,5 +73,26 @@ func TestOnlyASpareWithTheKeyOfTheFileOpensIt(t *testing.T) {
 		if !errors.Is(err, tt.want) || err == nil && !bytes.Equal(got, mustHave(age.DecryptHeader(header, author))) {
 			t.Errorf("%s: got %v, want %v", name, err, tt.want)
 		}
+	}
+}
+
+func TestASpareUnderADeadKeyDoesNotHideThePolicysRefusal(t *testing.T) {
+	t.Parallel()
+	living, dead := ibe.Share{Secret: curve.NewScalar(5)}.Public(), ibe.Share{Secret: curve.NewScalar(7)}.Public()
+	author, item := mustHave(age.GenerateX25519Identity()), request.Item{Policy: policy.ID{1}, Resource: policy.DayResource(0)}
+	header := envelope.HeaderOf(mustHave(envelope.NewHead(&envelope.Recipient{Network: "test", Item: item, Key: living}, author.Recipient())))
+	reader := &envelope.Identity{
+		Spares: func(l envelope.Lock) ([]byte, []string, error) {
+			return header, []string{mustHave(envelope.NewSpare(header, l, author, dead))}, nil
+		},
+		Derive: func(l envelope.Lock) (public ibe.PublicKey, key ibe.IdentityKey, err error) {
+			if l.Key == request.KeyID(dead) {
+				return public, key, errDeadKey
+			}
+			return public, key, envelope.ErrDenied
+		},
+	}
+	if _, err := age.DecryptHeader(header, reader); !errors.Is(err, envelope.ErrDenied) {
+		t.Errorf("got %v, want a refusal", err)
 	}
 }
