@@ -70,12 +70,28 @@ can still lose, whether it may have been exposed, and which keys are retired. Wi
 		Ask: func(r ledger.Reader, _ ledgercmd.QueryInput) (cli.Answer, error) {
 			s, err := readKeyState(r)
 			if err != nil {
-				return cli.Answer{}, err
+				return cli.Answer{}, explainMissingKey(r, err)
 			}
 			retired, err := readRetiredKeys(r)
 			return answerHolders(s, retired), err
 		},
 	})
+}
+
+// explainMissingKey says why the network has no current key, if that is the error.
+func explainMissingKey(r ledger.Reader, err error) error {
+	if refusal, ok := errors.AsType[*ledger.Error](err); !ok || refusal.Code != ledger.CodeNotFound {
+		return err
+	}
+	number := ledger.ReadKeyNumber(r)
+	if number == 1 && !ledger.AnyPolicy(r) {
+		return cli.WithHint(cli.WithText(err, "the network has no key yet"), "its nodes make one after the first floe policy create")
+	}
+	text := fmt.Sprintf("the nodes are making key %d", number)
+	if number > 1 {
+		text = fmt.Sprintf("key %d is retired, and %s", number-1, text)
+	}
+	return cli.WithHint(cli.WithText(err, text), "ask again in a minute; if it takes longer, floe doctor says which nodes do not answer")
 }
 
 // keyState is all that the ledger knows about a key.
