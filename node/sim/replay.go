@@ -33,7 +33,7 @@ func (r *simulationRun) replayChain(ctx context.Context) {
 		if !r.w.isHonest(i) {
 			continue
 		}
-		got, err := node.Replay(ctx, p.dir, r.w.bytes, &replayAuditor{genesis: r.w.bytes, audit: r.audit})
+		got, err := node.Replay(ctx, p.dir, r.w.bytes, &replayAuditor{genesis: r.w.bytes, audit: r.audit, taken: r.cfg.taken})
 		switch {
 		case errors.Is(err, comet.ErrNoBlock): // the node joined with a snapshot
 			continue
@@ -53,7 +53,8 @@ func (r *simulationRun) replayChain(ctx context.Context) {
 type replayAuditor struct {
 	genesis []byte
 	audit   *audit.Auditor
-	books   *books.Books // nil if they could not be opened
+	taken   func(ledger.Message) // may be nil
+	books   *books.Books         // nil if they could not be opened
 }
 
 // Began implements [comet.Witness].
@@ -68,5 +69,14 @@ func (k *replayAuditor) Began(r ledger.Reader) {
 func (k *replayAuditor) Applied(b ledger.Block, result ledger.BlockResult, r ledger.Reader, changed [][]byte) {
 	if k.books != nil {
 		k.audit.Misbooked(k.books.Check(b, result, r, changed))
+	}
+	for i, raw := range b.Txs {
+		if k.taken == nil || result.Txs[i].Err() != nil {
+			continue
+		}
+		tx, _ := ledger.ParseTx(raw) // the ledger has parsed it
+		for _, m := range tx.Messages {
+			k.taken(m)
+		}
 	}
 }

@@ -53,6 +53,8 @@ type Config struct {
 
 	// stock is how many small blobs the first client stores before the load begins. Tests set it.
 	stock int
+	// taken gets each message that the ledger has taken, when the run is over. Tests set it.
+	taken func(ledger.Message)
 
 	// The fields below are bugs that the auditor has to find. Tests set them.
 	read    func(b []byte) []byte // changes what clients read; nil: nothing
