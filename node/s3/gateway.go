@@ -230,8 +230,16 @@ func (q *request) checkAccess(r *route) error {
 // openBucket returns the bucket of the request.
 func (q *request) openBucket() (*bucket.Bucket, error) {
 	b, err := q.openOther(q.bucket)
-	if err == nil && !q.begun && (q.Method == http.MethodGet || q.Method == http.MethodHead) {
+	if err != nil {
+		return b, err
+	}
+	isRead := q.Method == http.MethodGet || q.Method == http.MethodHead
+	if isRead && !q.begun {
 		writeVary(q.w.Header(), b)
+	}
+	// Such a change may be refused or left out at once, so it must see what other gateways have acknowledged.
+	if !isRead && (q.Header.Get("If-Match")+q.Header.Get("If-None-Match") != "" || q.hasQueries("versionId") || q.hasQueries("delete")) {
+		err = b.Refresh(q.Context())
 	}
 	return b, err
 }
