@@ -25,6 +25,7 @@ func (silentAccount) Send(context.Context, ...ledger.Message) (ledgerrpc.Sent, e
 // give the keys to the one in the list, and to nobody else. Under a strict policy, it must not even give them to a reader
 // who has not announced that on the ledger.
 func (a *abuser) breakPolicies(ctx context.Context) {
+	const levelsVersion = 6 // of the ledger's rules
 	reader, other := a.wallet, ledgerrpc.NewWallet(a.ledger, a.run.w.accountKey(secondReader, 0))
 	rule, err := policy.List(1).Bytes()
 	if err != nil {
@@ -40,9 +41,14 @@ func (a *abuser) breakPolicies(ctx context.Context) {
 	}
 	for level := ledger.LevelNone; sleep(ctx, abuserPause) == nil; level = level%ledger.LevelStrict + 1 {
 		this := ledger.Object(id)
-		if _, err := a.wallet.Send(ctx, ledger.SetAuditLevel{Policy: this, Level: level}, ledger.ChangePolicyList{
+		messages := []ledger.Message{ledger.ChangePolicyList{
 			Policy: this, List: 1, Remove: []ledger.Address{reader.Address()}, Add: []ledger.Address{other.Address()},
-		}); err != nil {
+		}}
+		hasLevels := a.run.w.s.Rules >= levelsVersion
+		if hasLevels {
+			messages = append(messages, ledger.SetAuditLevel{Policy: this, Level: level})
+		}
+		if _, err := a.wallet.Send(ctx, messages...); err != nil {
 			if isRefusedWith(err, ledger.CodeNotFound) { // the last change has happened, although nobody confirmed it
 				reader, other = other, reader
 			}
@@ -51,7 +57,7 @@ func (a *abuser) breakPolicies(ctx context.Context) {
 		reader, other = other, reader
 		a.askForKey(ctx, id, reader, true)
 		a.askForKey(ctx, id, other, false)
-		a.askForKey(ctx, id, silentAccount{reader}, level != ledger.LevelStrict)
+		a.askForKey(ctx, id, silentAccount{reader}, level != ledger.LevelStrict || !hasLevels)
 	}
 }
 
