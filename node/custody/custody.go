@@ -43,7 +43,7 @@ type Custody struct {
 	chain  *Chain
 	store  *store.Store
 	orders *orderBook
-	lost   lostOrders
+	lost   *lostOrders
 
 	// claims is read-locked while something is stored or confirmed, and write-locked while a blob is forgotten. See
 	// Hold.
@@ -53,7 +53,7 @@ type Custody struct {
 
 // New returns the custody of the blobs in s. chain and s must outlive it.
 func New(chain *Chain, s *store.Store) *Custody {
-	return &Custody{chain: chain, store: s, orders: newOrderBook()}
+	return &Custody{chain: chain, store: s, orders: newOrderBook(), lost: &lostOrders{}}
 }
 
 // Await waits until this node has seen the registration or the order that calls for a blob. A writer knows of a

@@ -33,7 +33,7 @@ func (c *Custody) NoteRestart(ctx context.Context) error {
 		if err != nil || !system.TakesOrders() {
 			return err
 		}
-		l := &c.lost
+		l := c.lost
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.expiry, l.epoch, l.spared = height+ledger.MaxOrderLifetime, system.Epoch, map[shard.BlobID]bool{}
