@@ -27,30 +27,39 @@ func (b *bench) measureRaces(ctx context.Context) error {
 	}
 	began := time.Now()
 	var wins [len(gateways)]int
-	wrong := 0
 	for race := range b.races {
 		winners, err := raceOnce(ctx, gateways[:], race)
 		if err != nil {
 			return fmt.Errorf("race %d: %w", race, err)
 		}
 		if len(winners) != 1 {
-			wrong++
+			return fmt.Errorf("race %d: the winners are %v", race, winners)
 		}
-		for _, i := range winners {
-			wins[i]++
-		}
+		wins[winners[0]]++
 		last := gateways[race%len(gateways)] // the one that has sent the last transaction has an advantage in the next race
-		got, err := last.send(ctx, http.MethodGet, "/races/lock", nil, nil)
-		if len(winners) == 1 && (err != nil || string(got) != raceBody(race, winners[0])) {
-			return errors.Join(fmt.Errorf("race %d: gateway %d has won, and the object is %q", race, winners[0], got), err)
+		if err := last.awaitObject(ctx, raceBody(race, winners[0])); err != nil {
+			return err
 		}
 		if _, err := last.send(ctx, http.MethodDelete, "/races/lock", nil, nil); err != nil {
 			return err
 		}
 	}
 	printRow(fmt.Sprintf("three gateways race %d times for `If-None-Match: *` on one key: races without exactly one winner", b.races), "0",
-		fmt.Sprintf("%d; wins %v, %s", wrong, wins, seconds(time.Since(began))))
+		fmt.Sprintf("0; wins %v, %s", wins, seconds(time.Since(began))))
 	return nil
+}
+
+// awaitObject waits until the gateway shows the winner's object. Its peer may be a block behind the winner's.
+func (g *gateway) awaitObject(ctx context.Context, want string) error {
+	for end := time.Now().Add(10 * time.Second); ; time.Sleep(100 * time.Millisecond) {
+		got, err := g.send(ctx, http.MethodGet, "/races/lock", nil, nil)
+		if string(got) == want {
+			return nil
+		}
+		if time.Now().After(end) {
+			return errors.Join(fmt.Errorf("the object is %q, want %q", got, want), err)
+		}
+	}
 }
 
 func raceBody(race, gateway int) string { return fmt.Sprintf("race %d, gateway %d", race, gateway) }
