@@ -100,14 +100,14 @@ func (s *simulation) judge(ctx context.Context, op *operation, callErr error) er
 	case isViolation(callErr):
 		return callErr
 	case callErr != nil && op.harmed:
-		return nil //nolint:nilerr // the harm explains the error
+		return nil
 	case callErr != nil && (op.excuses == nil || !op.excuses(callErr)):
 		return violation(ruleRefused, "%s %s: %v", op.kind, op.detail, callErr)
 	case callErr != nil && op.hasLanded():
 		return violation(ruleCondition, "%s %s has changed the bucket, and says: %v", op.kind, op.detail, callErr)
 	case callErr != nil:
 		s.result.Counts["rightly refused"]++
-		return nil
+		return nil //nolint:nilerr // the operation expects this error
 	}
 	if err := op.checkAcknowledged(); err != nil {
 		return err

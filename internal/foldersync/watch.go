@@ -44,7 +44,7 @@ func (p *Pair) Watch(ctx context.Context, told func(Report, error)) error {
 			report, err = p.Run(ctx)
 		}
 		if ctx.Err() != nil {
-			return nil //nolint:nilerr // being stopped is the normal end
+			return nil // being stopped is the normal end
 		}
 		if errors.Is(err, bucket.ErrEnded) {
 			return err

@@ -284,8 +284,8 @@ func (f featureTest) tryLifecycle() {
 	rules := func(rule string) string {
 		return "<LifecycleConfiguration><Rule><ID>r</ID><Status>Enabled</Status>" + rule + "</Rule></LifecycleConfiguration>"
 	}
-	after := func(days time.Duration) {
-		if err := f.gateway.ApplyLifecycles(f.t.Context(), time.Now().Add(days*24*time.Hour)); err != nil {
+	after := func(days int) {
+		if err := f.gateway.ApplyLifecycles(f.t.Context(), time.Now().UTC().AddDate(0, 0, days)); err != nil {
 			f.t.Fatal(err)
 		}
 	}

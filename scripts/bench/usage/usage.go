@@ -27,11 +27,11 @@ func ProcessorTimeOf(pid int) (time.Duration, error) {
 	}
 	const userField, tick = 11, 10 * time.Millisecond // fields after the name, which may have spaces
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	var user, system time.Duration
+	var user, system int64
 	if _, err := fmt.Sscan(strings.Join(fields[min(userField, len(fields)):], " "), &user, &system); err != nil {
 		return 0, fmt.Errorf("read the processor time of process %d: %w", pid, err)
 	}
-	return (user + system) * tick, nil
+	return time.Duration(user+system) * tick, nil
 }
 
 // Memory returns the resident memory of a process in bytes, if the system reports it.
