@@ -65,8 +65,8 @@ The gateway extends the buckets that it writes to before they end, unless it is 
 --epochs or --no-extend. It warns of every other end. With --renew, the network keeps
 new buckets paid from the account, also while no gateway runs.
 
-Programs can set versioning, lifecycle rules, tags and CORS for each bucket. The gateway
-applies lifecycle rules once an hour. floe help s3 has recipes.
+Programs can set versioning, lifecycle rules, tags and CORS for each bucket. The
+gateway applies lifecycle rules once an hour. floe help s3 has recipes.
 
 Examples:
   floe s3                          # then: eval "$(floe s3 env)"
