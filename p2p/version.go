@@ -100,9 +100,12 @@ func (h *Host) compareVersions(p PeerID, agent string, ids []protocol.ID) (other
 		family, _, _ := strings.Cut(name, "/")
 		theirs[family] = append(theirs[family], name)
 	}
-	for _, ours := range h.Protocols() {
+	spoken := h.Protocols()
+	for _, ours := range spoken {
 		family, _, _ := strings.Cut(ours, "/")
-		if have := theirs[family]; len(have) > 0 && !slices.Contains(have, ours) {
+		// A former version is not missed if both speak a later one. The list of a peer may also be incomplete.
+		serves := func(name string) bool { return name >= ours && slices.Contains(spoken, name) }
+		if have := theirs[family]; len(have) > 0 && !slices.ContainsFunc(have, serves) {
 			others = append(others, VersionError{Peer: p, Agent: agent, Want: ours, Have: have})
 		}
 	}

@@ -72,6 +72,18 @@ func TestOtherVersions(t *testing.T) {
 	}
 }
 
+func TestFormerVersionIsNotMissedBesideALaterOne(t *testing.T) {
+	t.Parallel()
+	h := startHost(t, func(*Config) {})
+	h.Handle("audit/1", echo)
+	h.Handle("audit/2", echo)
+	for have, missed := range map[string]int{"audit/1": 1, "audit/2": 0, "audit/3": 2} {
+		if got := h.compareVersions(PeerID{1}, "", []protocol.ID{protocol.ID(h.traffic.prefix + have)}); len(got) != missed {
+			t.Errorf("a peer with %s: got %v, want %d", have, got, missed)
+		}
+	}
+}
+
 func TestDefaultAgent(t *testing.T) {
 	t.Parallel()
 	h := startHost(t, nil)
