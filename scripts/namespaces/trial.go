@@ -109,7 +109,7 @@ func awaitStatus(ctx context.Context, m *operator.Machine, what string, ok func(
 	defer tick.Stop()
 	for {
 		s, err := nodeStatus(ctx, m)
-		if err == nil && ok(s) {
+		if err == nil && s.Ready && ok(s) {
 			return nil
 		}
 		select {

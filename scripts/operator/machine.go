@@ -2,6 +2,7 @@ package operator
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,7 +101,7 @@ func (m *Machine) Floe(ctx context.Context, args ...string) (string, error) {
 	var out, errs bytes.Buffer
 	c.Stdout, c.Stderr = &out, &errs
 	if err := c.Run(); err != nil {
-		return errs.String(), fmt.Errorf("%s: floe %s: %w\n%s", m.Name, strings.Join(args, " "), err, &errs)
+		return cmp.Or(errs.String(), out.String()), fmt.Errorf("%s: floe %s: %w\n%s", m.Name, strings.Join(args, " "), err, &errs)
 	}
 	return strings.TrimSpace(out.String()), nil
 }
