@@ -108,10 +108,6 @@ func (s *simulation) auditLeaks(ctx context.Context) error {
 		allowed += s.contents[v.Hash].links
 		blobs = slices.DeleteFunc(blobs, func(b pooledBlob) bool { return slices.Contains(c.Blobs(), b.BlobID) })
 	}
-	// Cleaning finds what uploads have left by the pool's log, which begins with version 8.
-	blobs = slices.DeleteFunc(blobs, func(b pooledBlob) bool {
-		return (b.role == "" || b.role == "file") && b.Point.Height > 0 && b.Point.Height <= s.rulesAt
-	})
 	if len(blobs) > allowed {
 		return violation(ruleKept, "long after the last upload, the pool has %d blobs that no file needs: %v", len(blobs), blobs)
 	}

@@ -100,10 +100,8 @@ func (m *model) hasContent(hash [32]byte) bool {
 // findReplaced returns a version that was replaced before a time and up to a height, or nil.
 func (m *model) findReplaced(before time.Time, height uint64) *version {
 	for _, history := range m.paths {
-		// Whole blobs may have gone with the versions in between, and with their times.
-		history = slices.DeleteFunc(slices.Clone(history), func(v *version) bool { return v.hidden })
 		for i, v := range history[:max(len(history)-1, 0)] {
-			if next := history[i+1]; v.replacedLast.Before(before) && next.Written.Before(before) && next.Height <= height {
+			if next := history[i+1]; !v.hidden && v.replacedLast.Before(before) && next.Written.Before(before) && next.Height <= height {
 				return v
 			}
 		}

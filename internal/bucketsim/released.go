@@ -75,7 +75,6 @@ func (s *simulation) upgradeRules(ctx context.Context) error {
 	if err := s.net.upgradeRules(ctx); err != nil {
 		return err
 	}
-	_, s.rulesAt = s.net.chain.head()
 	sys, err := s.net.system()
 	if err != nil {
 		return err

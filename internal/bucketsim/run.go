@@ -138,7 +138,6 @@ type simulation struct {
 	model    *model
 	pool     committee.ObjectID
 	rules    uint64 // the version in force
-	rulesAt  uint64 // height at which that has followed an earlier one
 	signed   bool
 	signedAt uint64         // height up to which versions are not signed
 	audited  *bucket.Bucket // as the last audit has opened it
