@@ -153,7 +153,7 @@ func (g *signingGuard) hearHeights(heights []int64, members int) bool {
 	}
 	heard := 0
 	for _, h := range heights {
-		if h <= max(network, g.signed) { // who tells more without a proof may be right
+		if h <= max(network, g.signed) { // a member that claims a greater height may be right, even without proof
 			heard++
 		}
 	}

@@ -56,7 +56,7 @@ func (c *chain) lastHeader() []byte {
 	return raw
 }
 
-// isSought reports whether a peer is a member or a seed, and not just anybody who has connected.
+// isSought reports whether a peer is a member or a seed.
 func (s *peerSwitch) isSought(source snapshotSource) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 	"github.com/floe-storage/floe/shard/bcs"
 )
 
-// The log of a pool lists its certified blobs by height, so that a reader who knows the pool up to a height reads only
-// what is new. A blob leaves the log when it is deleted. Blobs that were certified before version 8 are not in it.
+// The log of a pool lists its certified blobs by height, so that a reader can skip the blobs
+// that it knows. A blob leaves the log when it is deleted. Blobs that were certified before version 8 are not in it.
 
 const poolLogVersion = 8
 

@@ -92,7 +92,7 @@ func (b *Bucket) storeLinkCopy(ctx context.Context, data []byte, hash [32]byte) 
 	return StoredFile{ID: r.Blob.BlobID.String(), Cost: w.cost}, nil
 }
 
-// linkTag returns what a copy for links says about its content. Only who has the bucket's keys learns anything from it.
+// linkTag returns the tag that names the content of a copy for links. Without the bucket's keys, it reveals nothing.
 func (d *bucketDescription) linkTag(content [32]byte) string {
 	return hex.EncodeToString(d.keyedHash("floe/bucket-link/1", content[:])[:16])
 }

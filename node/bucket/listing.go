@@ -52,7 +52,7 @@ type poolListing struct {
 	onlyNew bool
 }
 
-// listNews asks the ledger what a reader lacks who knows a bucket as was.
+// listNews asks the ledger what has changed in a bucket since the state was.
 func listNews(ctx context.Context, chain ledgerrpc.Ledger, was *bucketState, depth readDepth) (l poolListing, err error) {
 	id := was.pool.ID
 	wants := ledger.Wants{Keys: [][]byte{ledger.PoolKey(id), ledger.PoolHistoryKey(id)}, Ranges: []ledger.Range{ledger.PinnedRange(id)}}

@@ -23,7 +23,7 @@ const (
 	Signed Standing = iota
 	// Made says that the owner has made the bucket, with a program that signed nothing.
 	Made
-	// Unconfirmed says that the bucket is older than the ledger's record of who makes pools, and not signed.
+	// Unconfirmed says that the bucket is not signed, and the ledger has not recorded who made its pool.
 	Unconfirmed
 	// HandedOver says that the description is another account's. The bucket has no name until its owner adopts it.
 	HandedOver

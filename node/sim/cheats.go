@@ -67,8 +67,8 @@ func askForDay(ctx context.Context, c *keyclient.Client, id committee.ObjectID, 
 	return false, keys[0].Err
 }
 
-// hoardKeys is a reader who collects all keys that it can while it is a member. They must open nothing that is stored after it
-// was revoked.
+// hoardKeys plays a reader who collects keys while it is a member. These keys must not open files that are stored after
+// its revocation.
 func (a *abuser) hoardKeys(ctx context.Context) { a.repeatCheat(ctx, a.hoardOnce) }
 
 func (a *abuser) hoardOnce(ctx context.Context, net *client.Network, _ int) error {
